@@ -1,5 +1,5 @@
 import {
-  type Check,
+  type ChecksByTag,
   flag,
   isObject,
   list,
@@ -34,7 +34,36 @@ const bytes = nullable(whole(0));
 const brokerShare = object({ replicas: whole(0), leaders: whole(0), sizeBytes: bytes, bytesPerSecond: bytes });
 const controllerAddress = object({ host: text, port: whole(0), path: optional(text) });
 
-const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
+const healing = object({
+  afterMs: nullable(Number.isFinite),
+  brokers: list(isObject),
+  movingPartitions: int32,
+  queuedPartitions: int32,
+  returning: optional(list(object({ broker: whole(0), replicas: int32 }))),
+  blocked: list(isObject),
+});
+
+const balancing = object({
+  state: text,
+  message: text,
+  brokers: list(isObject),
+  imbalancePercent: nullable(object({ size: Number.isFinite, traffic: Number.isFinite })),
+  remainingPartitions: int32,
+  hotPartitions: list(object({ topic: text, partition: whole(0), broker: int32 })),
+});
+
+const throttle = object({
+  key: text,
+  bytesPerSecond: Number.isFinite,
+  setFor: nullable(text),
+  isListed: flag,
+  replicaCount: int32,
+  followers: brokerIds,
+  topic: text,
+  partition: whole(0),
+});
+
+const responses: ChecksByTag<AdminResponse, "kind"> = {
   createTopics: object({
     topics: list(
       object({ ...outcome, name: text, topicId, partitionCount: int32, replicationFactor: int32, config: textMap }),
@@ -56,6 +85,8 @@ const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
         adding: brokerIds,
         removing: brokerIds,
         missingBytes: nullable(whole(0)),
+        cause: optional(text),
+        throttleBytesPerSecond: optional(Number.isFinite),
       }),
     ),
   }),
@@ -70,22 +101,24 @@ const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
   alterUsers: object({ changes: list(object(outcome)) }),
   createAcls: object({ acls: list(object(outcome)) }),
   deleteAcls: object({ filters: list(object({ ...outcome, deleted: list(aclRow) })) }),
-  manageUser: object(outcome),
+  manageUser: object({ ...outcome, isNew: flag, hasChanged: flag }),
   removeManagedUser: object(outcome),
   alterQuotas: object({ changes: list(object(outcome)) }),
-  offerRestore: object(outcome),
+  offerRestore: object({ ...outcome, reason: optional(text) }),
   restoreTopic: object({ ...outcome, warnings: optional(list(text)) }),
   resumeRetention: object({ ...outcome, topics: list(text) }),
   mirrorReports: reportResponse,
   alterMirror: object({ results: list(object({ ...outcome, topicId })) }),
   describeBackup: object({ backup: nullable(isObject), restore: nullable(isObject) }),
   describeBalancing: object({
-    healing: nullable(object({ brokers: list(isObject), blocked: list(isObject) })),
-    balancing: nullable(object({ brokers: list(isObject), hotPartitions: list(object({ topic: text })) })),
+    healing: nullable(healing),
+    balancing: nullable(balancing),
     moves: list(object({ topic: text, partition: whole(0), cause: text })),
     throttledMoves: optional(list(object({ topic: text, partition: whole(0), bytesPerSecond: whole(1) }))),
-    throttles: optional(list(object({ key: text, topic: text, followers: brokerIds }))),
-    suspects: optional(list(object({ broker: whole(0), reason: text, peers: brokerIds, obstacle: text }))),
+    throttles: optional(list(throttle)),
+    suspects: optional(
+      list(object({ broker: whole(0), reason: text, waitMs: Number.isFinite, peers: brokerIds, obstacle: text })),
+    ),
     demotionProgress: optional(
       list(
         object({
@@ -103,7 +136,7 @@ const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
     copyBytes: bytes,
     brokers: list(object({ broker: whole(0), before: brokerShare, after: brokerShare })),
   }),
-  failed: object(outcome),
+  failed: object({ ...outcome, isMoving: optional(flag) }),
 };
 
 const response = tagged("kind", responses);
@@ -118,7 +151,7 @@ const clusterEvent = object({
   changes: list(object({ topic: text, effect: text, partitions: list(whole(0)) })),
 });
 
-const messages: Readonly<Record<ToBroker["type"], Check>> = {
+const messages: ChecksByTag<ToBroker, "type"> = {
   registered: object({
     clusterId: text,
     controllerEpoch: whole(0),

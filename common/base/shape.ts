@@ -6,6 +6,24 @@
 /** Whether a value has a certain shape. */
 export type Check = (value: unknown) => boolean;
 
+/** A check whose type lists the fields that it covers, at any depth. `covers` does not exist at run time. */
+export type CheckCovering<Fields> = Check & { readonly covers?: Fields };
+
+/** A check that is written by hand has no `covers`, and counts as covering its whole value. */
+type CoveredBy<Checker> = "covers" extends keyof Checker ? NonNullable<Checker["covers"]> : never;
+
+/** The fields of a type, at any depth, including the optional ones. */
+type FieldsOf<Value> = [Value] extends [string | number | boolean]
+  ? unknown
+  : [Value] extends [readonly (infer Element)[]]
+    ? readonly FieldsOf<NonNullable<Element>>[]
+    : { readonly [Field in keyof Value]-?: FieldsOf<NonNullable<Value[Field]>> };
+
+/** The shapes for `tagged`. They compile only if each field of each member of the union has a check. */
+export type ChecksByTag<Union extends Readonly<Record<Tag, string>>, Tag extends string> = {
+  readonly [Member in Union as Member[Tag]]: CheckCovering<FieldsOf<Omit<Member, Tag>>>;
+};
+
 export const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
@@ -19,7 +37,7 @@ export const whole =
     Number.isSafeInteger(value) && (value as number) >= least;
 
 export const list =
-  (element: Check): Check =>
+  <Fields = never>(element: CheckCovering<Fields>): CheckCovering<readonly Fields[]> =>
   (value) => {
     if (!Array.isArray(value)) return false;
     for (let at = 0; at < value.length; at++) if (!element(value[at])) return false;
@@ -27,13 +45,13 @@ export const list =
   };
 
 export const nullable =
-  (check: Check): Check =>
+  <Fields = never>(check: CheckCovering<Fields>): CheckCovering<Fields> =>
   (value) =>
     value === null || check(value);
 
 /** The field may be absent. */
 export const optional =
-  (check: Check): Check =>
+  <Fields = never>(check: CheckCovering<Fields>): CheckCovering<Fields> =>
   (value) =>
     value === undefined || check(value);
 
@@ -42,7 +60,9 @@ export const oneOf =
   (value) =>
     values.includes(value as string);
 
-export const object = (fields: Readonly<Record<string, Check>>): Check => {
+export const object = <Checks extends Readonly<Record<string, Check>>>(
+  fields: Checks,
+): CheckCovering<{ readonly [Field in keyof Checks]: CoveredBy<Checks[Field]> }> => {
   const names = Object.keys(fields);
   const checks = Object.values(fields);
   return (value) => {

@@ -1,4 +1,4 @@
-import { type Check, object, text, textMap } from "../base/shape.ts";
+import { object, text, textMap } from "../base/shape.ts";
 import type { ConfigMap } from "./config-values.ts";
 
 /** Settings of one group. In a change of metadata a row without any says that the group has none any more. */
@@ -23,4 +23,4 @@ export function withGroupConfigRows(before: GroupConfigs, rows: readonly GroupCo
   return after;
 }
 
-export const groupConfigRowShape: Check = object({ group: text, config: textMap });
+export const groupConfigRowShape = object({ group: text, config: textMap });

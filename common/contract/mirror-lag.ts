@@ -1,4 +1,4 @@
-import { type Check, object, whole } from "../base/shape.ts";
+import { object, whole } from "../base/shape.ts";
 
 /** The lag of some mirrored partitions. Brokers report it in their heartbeats, for the Cluster's condition. */
 export interface MirrorLagSummary {
@@ -12,7 +12,7 @@ export interface MirrorLagSummary {
   readonly heartbeatAgeMs: number;
 }
 
-export const mirrorLagSummary: Check = object({
+export const mirrorLagSummary = object({
   partitionCount: whole(0),
   lagRecords: whole(0),
   lagMs: whole(0),

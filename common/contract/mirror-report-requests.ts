@@ -105,7 +105,7 @@ export const reportQuery: Check = tagged("kind", {
   completeCheck: object({ mirrorId: shortText, id: shortText, result: object(issuesOfProcess) }),
 });
 
-export const reportResponse: Check = object({
+export const reportResponse = object({
   report: optional(object({ ...issueList, state: oneOf(...REPORT_STATES), ageMs: nullable(whole(0)) })),
   progress: optional(object({ ...issueList, pendingCount: whole(0), silenceMs: whole(0), uncheckedCount: whole(0) })),
   checks: optional(list(check)),

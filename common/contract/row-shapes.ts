@@ -29,7 +29,8 @@ export const topicId: Check = (value) => typeof value === "string" && /^[0-9a-f]
 /** What names a partition. */
 export const partitionName = { topicId, partition: whole(0) };
 export const brokerIds = list(whole(0));
-export const address = object({ host: text, port: whole(0) });
+const mark = optional((value) => value === true);
+export const address = object({ host: text, port: whole(0), tls: optional(flag) });
 export const endpoints = list(object({ listener: text, host: text, port: whole(0) }));
 export const metadataVersion = object({ controllerEpoch: whole(0), sequence: whole(0) });
 export const resourceOwner = object({
@@ -39,6 +40,7 @@ export const resourceOwner = object({
   deletionPolicy: oneOf("Delete", "Retain"),
   lineage: optional(text),
   pendingDeletion: optional(object({ sinceMs: Number.isFinite, deadlineMs: Number.isFinite })),
+  omitsCopiedKeys: mark,
 });
 export const topicOwner = resourceOwner;
 
@@ -49,8 +51,6 @@ export const brokerStore = object({
   isMarked: optional(flag),
   failure: optional(object({ reason: text, message: text })),
 });
-
-const mark = optional((value) => value === true);
 
 const topicTiering = object({
   isEnabled: flag,
@@ -127,6 +127,7 @@ const topicRestore = object({
   topicId,
   partitionCount: whole(0),
   scope: oneOf("cluster", "topic"),
+  isInOwnStore: optional(flag),
   history: oneOf("store", "disks"),
   lost: lostRanges,
 });
@@ -154,6 +155,7 @@ export const replicaDamage = {
   ranges: offsetRanges,
   unavailable: optional(offsetRanges),
   failure: optional(failureId),
+  failureEpoch: optional(whole(0)),
 };
 const pendingLossCheck = object({
   controllerEpoch: whole(0),
@@ -170,7 +172,7 @@ const lossCheck: Check = (value) =>
   anyLossCheck(value) && ((value as { result: string }).result !== "pending" || pendingLossCheck(value));
 /** The fields of a partition's row that are absent while nothing has gone wrong. */
 export const partitionFaults = {
-  damaged: optional(list(object({ broker: whole(0), ...replicaDamage, failureEpoch: optional(whole(0)) }))),
+  damaged: optional(list(object({ broker: whole(0), ...replicaDamage }))),
   declaredLost: optional(brokerIds),
   lossyEpoch: optional(whole(0)),
   knownLoss: optional(object({ lossyEpoch: whole(0), keptEpoch: whole(-1), keptEnd: whole(0) })),
@@ -181,7 +183,7 @@ export const partitionFaults = {
   missedDeletion: optional(object({ leaderEpoch: whole(0), logStart: whole(0) })),
   moveCause: optional(text),
   moveThrottle: optional(whole(1)),
-  substitutes: optional(list(object({ broker: whole(0), replaces: whole(0) }))),
+  substitutes: optional(list(object({ broker: whole(0), replaces: whole(0), isPlanned: mark }))),
   surplus: optional(brokerIds),
   surplusEpoch: optional(whole(0)),
   awaitsSync: mark,
@@ -221,9 +223,15 @@ export const reportedConflict = object({ ...logConflict, follower: whole(0), fol
 
 const deletionRow = object({ topicId, name: text, waitingFor: brokerIds, purges: optional(list(generation)) });
 
-export const verifierFields = { salt: text, iterations: whole(0), storedKey: text, serverKey: text };
 const previous = object({ storedKey: text, serverKey: text, untilMs: whole(0) });
-const verifier = object({ ...verifierFields, previous: optional(previous) });
+export const verifierFields = {
+  salt: text,
+  iterations: whole(0),
+  storedKey: text,
+  serverKey: text,
+  previous: optional(previous),
+};
+const verifier = object(verifierFields);
 export const verifiers: Check = (value) =>
   isObject(value) && Object.entries(value).every(([name, one]) => oneOf(...scramMechanismNames)(name) && verifier(one));
 export const aclFields = {
@@ -254,6 +262,8 @@ const securityRows = object({
     }),
   ),
   acls: list(aclRow),
+  removedUsers: optional(list(text)),
+  removedAcls: optional(list(aclRow)),
 });
 
 const brokerConfigRows = list(object({ broker: text, config: textMap }));

@@ -1,5 +1,5 @@
 import type { BrokerId } from "../base/ids.ts";
-import { type Check, flag, list, object, optional, whole } from "../base/shape.ts";
+import { flag, list, object, optional, whole } from "../base/shape.ts";
 
 /** A wait of this length is evidence of a degraded broker. */
 export const SLOW_WAIT_MS = 500;
@@ -43,7 +43,7 @@ export interface WaitReport {
   readonly demotedLags?: readonly (ReplicaLag & { readonly broker: BrokerId })[];
 }
 
-export const waitReport: Check = object({
+export const waitReport = object({
   peers: list(object({ broker: whole(0), waitMs: whole(0), isSaturated: optional(flag) })),
   diskWaitMs: whole(0),
   pausedMs: whole(0),

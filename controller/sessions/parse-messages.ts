@@ -1,5 +1,6 @@
 import {
   type Check,
+  type ChecksByTag,
   flag,
   isObject,
   list,
@@ -15,6 +16,7 @@ import {
 import { patternTypes } from "#contract/acls.ts";
 import { backupProgress, generation, lostRanges, pointRef, problem, restoreSource } from "#contract/backup-shapes.ts";
 import type { AdminRequest, ToController } from "#contract/control.ts";
+import type { MirrorRequest } from "#contract/mirror.ts";
 import { mirrorLagSummary } from "#contract/mirror-lag.ts";
 import { reportQuery } from "#contract/mirror-report-requests.ts";
 import { waitReport } from "#contract/wait-report.ts";
@@ -66,7 +68,18 @@ const verifier = object({ ...verifierFields, iterations: int32 });
 const quotaValues: Check = (value) =>
   isObject(value) && Object.values(value).every((one) => one === null || typeof one === "number");
 
-const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
+const mirrorRequests: ChecksByTag<MirrorRequest, "kind"> = {
+  mirrorTopics: object({
+    topics: list(object({ ...mirrorSource, name: text, partitionCount: int32, config: textMap })),
+  }),
+  advanceMirrors: object({ topicIds: list(topicId), state: oneOf("draining", "closing") }),
+  annotateMirrors: object({ topics: list(mirrorAnnotation) }),
+  failMirrors: object({ topics: list(object({ ...mirrorFailure, topicId })) }),
+  promoteMirrors: object({ topics: list(object({ topicId, closedLogs })), isForced: flag, timeMs: whole(0) }),
+  mirrorAcls: object({ acls: list(aclRow), removedAcls: list(aclRow) }),
+};
+
+const adminRequests: ChecksByTag<AdminRequest, "kind"> = {
   createTopics: object({
     topics: list(
       object({
@@ -127,8 +140,13 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
   deleteAcls: object({
     filters: list(
       object({
-        ...Object.fromEntries(Object.entries(aclFields).map(([name, check]) => [name, nullable(check)])),
+        resourceType: nullable(aclFields.resourceType),
+        resourceName: nullable(aclFields.resourceName),
         patternType: nullable(oneOf(...Object.keys(patternTypes), "MATCH")),
+        principal: nullable(aclFields.principal),
+        host: nullable(aclFields.host),
+        operation: nullable(aclFields.operation),
+        permission: nullable(aclFields.permission),
       }),
     ),
   }),
@@ -175,16 +193,7 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
   mirrorReports: object({ query: reportQuery }),
   alterMirror: object({
     stamp: optional(object({ leaderEpoch: int32, series: text, senderEpoch: int32, attempt: whole(0) })),
-    change: tagged("kind", {
-      mirrorTopics: object({
-        topics: list(object({ ...mirrorSource, name: text, partitionCount: int32, config: textMap })),
-      }),
-      advanceMirrors: object({ topicIds: list(topicId), state: oneOf("draining", "closing") }),
-      annotateMirrors: object({ topics: list(mirrorAnnotation) }),
-      failMirrors: object({ topics: list(object({ ...mirrorFailure, topicId })) }),
-      promoteMirrors: object({ topics: list(object({ topicId, closedLogs })), isForced: flag, timeMs: whole(0) }),
-      mirrorAcls: object({ acls: list(aclRow), removedAcls: list(aclRow) }),
-    }),
+    change: tagged("kind", mirrorRequests),
   }),
   describeBackup: object({}),
   describeBalancing: object({}),
@@ -197,13 +206,24 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
 
 const partitionsInEpoch = object({ partitions: list(object({ ...partitionName, leaderEpoch: whole(0) })) });
 
+const logTail = {
+  lastEpoch: whole(-1),
+  logEnd: whole(0),
+  highWatermark: optional(whole(0)),
+  earlierEpochs: optional(list(object({ epoch: whole(-1), endOffset: whole(0) }))),
+  missingEnd: optional(whole(0)),
+  logStart: optional(whole(0)),
+  strandedEnd: optional(whole(0)),
+  isUnreadable: optional(flag),
+};
+
 const amounts = list(whole(0));
 /** A later version may append numbers. */
 const partitionSample: Check = (value) => amounts(value) && (value as number[]).length >= 5;
 
 const admin = tagged("kind", adminRequests);
 
-const messages: Readonly<Record<ToController["type"], Check>> = {
+const messages: ChecksByTag<ToController, "type"> = {
   register: object({
     contractVersion: whole(0),
     clusterId: text,
@@ -253,15 +273,8 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
     ends: list(
       object({
         ...partitionName,
-        lastEpoch: whole(-1),
-        logEnd: whole(0),
-        highWatermark: optional(whole(0)),
-        earlierEpochs: optional(list(object({ epoch: whole(-1), endOffset: whole(0) }))),
-        missingEnd: optional(whole(0)),
-        logStart: optional(whole(0)),
-        strandedEnd: optional(whole(0)),
-        isUnreadable: optional(flag),
-        returned: optional(object({ lastEpoch: whole(-1), logEnd: whole(0) })),
+        ...logTail,
+        returned: optional(object(logTail)),
       }),
     ),
   }),
