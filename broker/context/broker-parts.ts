@@ -46,8 +46,8 @@ export interface BrokerParts {
   readonly setAside?: SetAsideRecords | undefined;
   /** Other brokers, and this one, as a client of theirs. */
   readonly ask: AskBroker;
-  /** Authorizes clients' requests. If omitted or null, every request is allowed. */
-  readonly access?: AccessControl | null;
+  /** Authorizes clients' requests. If null, every request is allowed. */
+  readonly access: AccessControl | null;
   /** The capacity of the data directory's disk. If omitted or null, the capacity is unknown. */
   readonly lookAtDisk?: () => Promise<Space | null>;
   /** See Disk.limitReservations. */

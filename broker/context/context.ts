@@ -103,7 +103,7 @@ export class BrokerContext {
     this.ask = parts.ask;
     this.backup = parts.backup ?? null;
     this.setAside = parts.setAside ?? null;
-    this.access = parts.access ?? null;
+    this.access = parts.access;
     this.keepsFirstUser = parts.keepsFirstUser ?? false;
     this.quotas = new ClientQuotas(parts.clock, () => parts.image.quotas, parts.stateMemory.pools.quota_usage);
     this.slices = new TimeSlices(parts.clock);

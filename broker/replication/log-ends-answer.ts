@@ -12,7 +12,7 @@ interface AskedBroker {
   readonly me: BrokerId;
   readonly cluster: ClusterView;
   readonly controller: ControllerLink;
-  readonly keeper: RecordKeeper | undefined;
+  readonly keeper: RecordKeeper;
   get(topicId: TopicId, partition: number): Replica | undefined;
 }
 
@@ -27,7 +27,7 @@ export function logEndsOf(broker: AskedBroker, query: QueryLogEnds): LogEnds {
     const isUnsettled = isAskedAgain && isWriting && row?.leader === NO_BROKER;
     if (replica !== undefined && replica.damageReport.failure === undefined && !isUnsettled) {
       const { missingEnd, start } = replica;
-      const strandedEnd = broker.keeper?.pending.endOf(replica);
+      const strandedEnd = broker.keeper.pending.endOf(replica);
       const tail = { ...logTailOf(replica), missingEnd, strandedEnd, logStart: start.propagated };
       return [{ topicId, partition, ...tail, returned: returnedLogOf(replica) }];
     }

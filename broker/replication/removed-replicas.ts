@@ -25,7 +25,7 @@ interface RemovalHost {
   readonly logger: Logger;
   readonly cluster: ClusterView;
   readonly controller: ControllerLink;
-  readonly keeper: RecordKeeper | undefined;
+  readonly keeper: RecordKeeper;
   get(topicId: TopicId, partition: number): Replica | undefined;
   /** Whether the partition has a directory that could not be opened. */
   isUnopened(name: StoredName): boolean;
@@ -76,7 +76,7 @@ export class RemovedReplicas {
   }
 
   #isEmpty(name: StoredName, replica: Replica | undefined): boolean {
-    if (this.#host.keeper?.pending.endOf(name) !== undefined) return false;
+    if (this.#host.keeper.pending.endOf(name) !== undefined) return false;
     return replica === undefined ? !this.#host.isUnopened(name) : replica.log.localStart >= replica.log.logEnd;
   }
 
@@ -115,7 +115,6 @@ export class RemovedReplicas {
     const { name } = copy;
     const { keeper } = this.#host;
     const [row, replica] = [this.#rowOf(copy)!, this.#host.get(name.topicId, name.partition)];
-    if (keeper === undefined) return this.#delete(name);
     // The keeper skips work while the result is false, so it stays false even if the partition recovers.
     let isUninterrupted = true;
     const isWanted = (): boolean => {

@@ -9,7 +9,7 @@ import type { RemoteTier } from "./remote-tier.ts";
 /** What a replica needs of its broker. */
 export interface ReplicaHost<Replica> extends LeaderPorts {
   readonly cluster: ClusterView;
-  readonly keeper: RecordKeeper | undefined;
+  readonly keeper: RecordKeeper;
   /** Null if the broker has no object store. */
   readonly remoteTier: RemoteTier<Replica> | null;
   /** The disk will soon be so full that producers are throttled. */

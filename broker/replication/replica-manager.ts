@@ -65,7 +65,7 @@ export interface ReplicaManagerOptions extends UpkeepOptions {
   /** Whether the current `replica.selector.class` sends consumers to followers. */
   readonly followersServeReads: () => boolean;
   readonly remoteTier?: RemoteTier<Replica> | null | undefined;
-  readonly keeper?: RecordKeeper | undefined;
+  readonly keeper: RecordKeeper;
   /** A replica's damaged ranges changed, or its log was opened with some. */
   onDamage?(replica: Replica): void;
   /** A disk failed: the process must report it and exit. Called at most once. */
@@ -84,7 +84,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   readonly copyThrottle: CopyThrottle;
   readonly cluster: ClusterView;
   readonly controller: ControllerLink;
-  readonly keeper: RecordKeeper | undefined;
+  readonly keeper: RecordKeeper;
   readonly clusterId: () => string;
   readonly brokerEpoch: () => BrokerEpoch;
   readonly lagTimeMsMax: () => number;
@@ -477,7 +477,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   #onDeletion(row: DeletionRow): void {
     if (!row.waitingFor.includes(this.me)) {
       this.#removals.delete(row.topicId);
-      return void this.keeper?.deleteTopic(row.topicId);
+      return void this.keeper.deleteTopic(row.topicId);
     }
     const state = this.#removals.get(row.topicId);
     if (state === "done") this.#sayRemoved(row.topicId);
@@ -493,7 +493,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     // A directory that is being opened is removed by that operation, and some may already be being removed.
     await Promise.all([...removals, ...this.#folders.completions(`${topic}-`)]);
     this.#failed.forgetTopic(topicId);
-    await this.keeper?.deleteTopic(topicId);
+    await this.keeper.deleteTopic(topicId);
     this.#removals.set(topicId, "done");
     this.#sayRemoved(topicId);
   }

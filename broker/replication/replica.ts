@@ -331,7 +331,7 @@ export class Replica implements LogListener {
     const change = { me: this.#host.me, current, next: row };
     if (this.isClosed || !acceptsRow(change)) return;
     this.#row = row;
-    if (row.lossyEpoch !== undefined) this.#host.keeper?.pending.noteRow(row);
+    if (row.lossyEpoch !== undefined) this.#host.keeper.pending.noteRow(row);
     this.#noteLossyElection(change);
     this.completeness.onRow(change);
     this.scheduleTick();

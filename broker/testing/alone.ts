@@ -15,6 +15,7 @@ import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import type { ShareStateStore } from "../groups/share/delivery/share-state-store.ts";
 import { LogFolders } from "../log-manager/log-folders.ts";
 import { ReplicaManager } from "../replication/replica-manager.ts";
+import { DISCARDING_KEEPER } from "../replication/testing/discarding-keeper.ts";
 import { DataFolder } from "../storage/directory/data-folder.ts";
 import { defaultLogConfig, type LogConfig } from "../storage/log-config.ts";
 import type { MemoryDisk } from "../storage/testing/memory-disk.ts";
@@ -86,6 +87,7 @@ export class Alone {
         cluster: this.broker.image,
         controller: { send: () => {}, hasFeature: () => false },
         logs: new LogFolders({ disk, clock, logger: silent, slabs: options.slabs }, this.#folder),
+        keeper: DISCARDING_KEEPER,
         clusterId: () => "c",
         brokerEpoch: () => 1 as BrokerEpoch,
         logConfig: () => logConfig ?? defaultLogConfig,

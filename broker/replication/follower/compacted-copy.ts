@@ -25,12 +25,12 @@ export function whenToCopyAgain({ row, log }: CompactedReplica, me: BrokerId): "
 /** False, without a change, if the records of a late replica could not be set aside. */
 export async function emptyForCopy(
   replica: CompactedReplica,
-  { logger, keeper }: { logger: Logger; keeper: RecordKeeper | undefined },
+  { logger, keeper }: { logger: Logger; keeper: RecordKeeper },
   isWanted: () => boolean,
 ): Promise<boolean> {
   const { topic, row, log } = replica;
   const from = lostFrom(replica, row);
-  if (from !== null && (await keeper?.keep(replica, { from, isWanted })) === false) return false;
+  if (from !== null && !(await keeper.keep(replica, { from, isWanted }))) return false;
   const fields = { topic, partition: row.partition, logEnd: log.logEnd, supersededEnd: log.compaction.supersededEnd };
   logger.warn("compacted log lost its tail; deleting the local log and replicating it from the leader", fields);
   await log.resetTo(FIRST_OFFSET);

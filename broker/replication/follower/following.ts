@@ -32,7 +32,7 @@ import { type Mismatch, truncationOf } from "./mismatch.ts";
 import { type RecordKeeper, SET_ASIDE_AGAIN_MS } from "./record-keeper.ts";
 import { type GuardPorts, TruncationGuard } from "./truncation-guard.ts";
 
-type FollowerPorts = GuardPorts & TierPorts & { readonly me: BrokerId; readonly keeper: RecordKeeper | undefined };
+type FollowerPorts = GuardPorts & TierPorts & { readonly me: BrokerId; readonly keeper: RecordKeeper };
 
 /** The partition that is followed, as its following sees and changes it. */
 export interface FollowedPartition extends TieredReplica {
@@ -276,7 +276,7 @@ export class Following {
     const fields = { topic, partition, leaderEpoch: this.epoch, from, to: log.logEnd, highWatermark };
     if (keepFrom !== null) {
       const isWanted = (): boolean => this.#state === "cutting";
-      if ((await keeper?.keep(this.partition, { from, isWanted })) === false || !isWanted()) return "postponed";
+      if (!(await keeper.keep(this.partition, { from, isWanted })) || !isWanted()) return "postponed";
       logger.warn("truncating possibly committed records: the log diverges from the leader's log", fields);
     } else if (isLoss) {
       logger.warn("truncating records below the high watermark: the log diverges from the leader's log", fields);

@@ -22,12 +22,12 @@ export interface PreparedReplica extends FollowedPartition {
 /** The changes that an elected replica makes to its log before it leads. Only `Term.prepare` offers them. */
 export class LogPreparation {
   readonly #replica: PreparedReplica;
-  readonly #keeper: RecordKeeper | undefined;
+  readonly #keeper: RecordKeeper;
   /** False once the term may no longer prepare the log. */
   readonly #isWanted: () => boolean;
   readonly #leaderEpoch: LeaderEpoch;
 
-  constructor(replica: PreparedReplica, keeper: RecordKeeper | undefined, isWanted: () => boolean) {
+  constructor(replica: PreparedReplica, keeper: RecordKeeper, isWanted: () => boolean) {
     this.#replica = replica;
     this.#keeper = keeper;
     this.#isWanted = isWanted;
@@ -56,7 +56,7 @@ export class LogPreparation {
     if (offset !== remote.endOffset || !isValidPoint({ ...point, logStart })) return false;
     const isWanted = this.#isWanted;
     const from = keptFrom(replica, replica.row, { commonEnd, deletedEnd: FIRST_OFFSET });
-    if (from !== null && (await this.#keeper?.keep(replica, { from, isWanted })) === false) return false;
+    if (from !== null && !(await this.#keeper.keep(replica, { from, isWanted }))) return false;
     replica.completeness.forget();
     await this.restartAt({ ...point, logStart });
     return true;

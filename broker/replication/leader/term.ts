@@ -24,10 +24,10 @@ export interface ElectedReplica extends PreparedReplica {
 export class Term {
   readonly epoch: LeaderEpoch;
   readonly #replica: ElectedReplica;
-  readonly #host: { readonly keeper: RecordKeeper | undefined };
+  readonly #host: { readonly keeper: RecordKeeper };
   #isCurrent = true;
 
-  constructor(replica: ElectedReplica, host: { readonly keeper: RecordKeeper | undefined }) {
+  constructor(replica: ElectedReplica, host: { readonly keeper: RecordKeeper }) {
     this.epoch = replica.leaderEpoch;
     this.#replica = replica;
     this.#host = host;

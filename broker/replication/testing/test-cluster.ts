@@ -15,6 +15,7 @@ import type { RemoteTier } from "../remote-tier.ts";
 import type { Replica } from "../replica.ts";
 import { ReplicaManager } from "../replica-manager.ts";
 import { applyRetention } from "../cleanup/retention-round.ts";
+import { DISCARDING_KEEPER } from "./discarding-keeper.ts";
 import { batchOf, type MemoryLog } from "./memory-log.ts";
 import { MemoryStore, type TestStore } from "./memory-store.ts";
 
@@ -265,7 +266,7 @@ export class TestCluster {
         cluster,
         controller: { send: (message) => this.#onSaid(id, message), hasFeature: () => !this.isControllerOlder },
         logs: this.stores.get(id) as TestStore,
-        keeper: this.stores.get(id)?.keeper,
+        keeper: this.stores.get(id)?.keeper ?? DISCARDING_KEEPER,
         clusterId: () => "test",
         brokerEpoch: () => this.broker(id).epoch,
         logConfig: () => this.config,
