@@ -3,7 +3,7 @@ import { type BrokerId, type Offset, partitionKey, type TopicId } from "#base/id
 import type { Logger } from "#base/logging.ts";
 import type { PartitionName } from "#contract/control.ts";
 import { COMPARISON_FEATURE } from "#contract/features.ts";
-import { KEEP_REASONS, type KeepReason, keepReasonOf } from "#contract/removed-copies.ts";
+import { KEEP_REASONS, type KeepReason, keepReasonOf, type RemovedCopy } from "#contract/removed-copies.ts";
 import { isRemoved } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Scheduler } from "../tasks/scheduler.ts";
@@ -64,7 +64,7 @@ export class RemovedReplicas {
   /** The row lists this broker in `removed`. To be called for each such row. */
   onRow(name: StoredName, row: PartitionRow): void {
     const replica = this.#host.get(name.topicId, name.partition);
-    if (this.#isEmpty(name, replica)) return this.#delete(name);
+    if (this.#reasonOf(row, { isEmpty: this.#isEmpty(name, replica) }) === null) return this.#delete(name);
     // The replica goes offline, but stays open, so that a reassignment can add it again with its records.
     replica?.applyRow(row);
     (this.#kept.get(partitionKey(name)) ?? this.#add(name)).task.wake();
@@ -83,7 +83,7 @@ export class RemovedReplicas {
   #add(name: StoredName): KeptCopy {
     const task = this.#tasks.add({
       intervalMs: () => COMPARE_AGAIN_MS,
-      isDue: () => this.#isSpare(copy),
+      isDue: () => this.#isComparisonDue(copy),
       step: () => this.#settle(copy),
       onError: (error) => this.#host.onStorageFailure(error),
     });
@@ -98,17 +98,15 @@ export class RemovedReplicas {
     return isRemoved(row, this.#host.me) ? row : undefined;
   }
 
-  #reasonOf(row: PartitionRow): KeepReason {
-    const reason = keepReasonOf(row);
-    // After a rollback to version 0.2.0, no controller clears `awaitsSync`.
-    return reason === "unsynced" && !this.#host.controller.hasFeature(COMPARISON_FEATURE) ? "uncompared" : reason;
+  #reasonOf(row: PartitionRow, { isEmpty = false, isCompared = false }: Partial<RemovedCopy> = {}): KeepReason | null {
+    const isSyncReported = this.#host.controller.hasFeature(COMPARISON_FEATURE);
+    return keepReasonOf(row, { isEmpty, isSyncReported, isCompared });
   }
 
-  /** Whether only the comparison with the leader's log is missing. */
-  #isSpare(copy: KeptCopy): boolean {
+  #isComparisonDue(copy: KeptCopy): boolean {
     const row = this.#rowOf(copy);
     const isKept = !this.#tasks.isStopped && this.#kept.get(partitionKey(copy.name)) === copy;
-    return isKept && row !== undefined && this.#reasonOf(row) === "uncompared";
+    return isKept && row !== undefined && this.#reasonOf(row) === "comparisonDue";
   }
 
   async #settle(copy: KeptCopy): Promise<void> {
@@ -119,13 +117,14 @@ export class RemovedReplicas {
     let isUninterrupted = true;
     const isWanted = (): boolean => {
       isUninterrupted &&=
-        this.#isSpare(copy) &&
+        this.#isComparisonDue(copy) &&
         this.#rowOf(copy)?.leaderEpoch === row.leaderEpoch &&
         this.#host.get(name.topicId, name.partition) === replica;
       return isUninterrupted;
     };
     const outcome = await keeper.keepMissing(replica ?? name, { row, isWanted });
-    if (outcome !== null && isWanted()) this.#delete(name, outcome.keepFrom);
+    if (outcome === null || !isWanted()) return;
+    if (this.#reasonOf(this.#rowOf(copy)!, { isCompared: true }) === null) this.#delete(name, outcome.keepFrom);
   }
 
   #delete(name: StoredName, keepFrom?: Offset): void {
@@ -139,7 +138,7 @@ export class RemovedReplicas {
       const row = this.#rowOf(copy);
       if (row === undefined) this.forget(copy.name);
       if (row === undefined || nowMs - copy.sinceMs < FIRST_WARNING_MS) return [];
-      return [{ reason: this.#reasonOf(row), name: `${copy.name.topic}-${copy.name.partition}` }];
+      return [{ reason: this.#reasonOf(row)!, name: `${copy.name.topic}-${copy.name.partition}` }];
     });
     for (const [reason, copies] of Map.groupBy(waiting, ({ reason }) => reason)) {
       const partitions = copies.slice(0, NAMED_MAX).map(({ name }) => name);

@@ -1,7 +1,7 @@
 import type { BalancingStatus, BrokerLoad } from "#contract/balancing.ts";
 import type { ControllerStatus } from "#contract/controller-status.ts";
 import type { HealingStatus } from "#contract/healing.ts";
-import { KEEP_REASONS, keepReasonOf } from "#contract/removed-copies.ts";
+import { KEEP_REASONS, keepReasonOf, UNEXAMINED_COPY } from "#contract/removed-copies.ts";
 import { isRemoved } from "#contract/replica-standing.ts";
 import type { StalledMoves } from "#contract/stalled-moves.ts";
 import { table } from "../terminal/table.ts";
@@ -43,7 +43,8 @@ export function keptCopyLines(status: Pick<ControllerStatus, "brokers" | "topics
   const names = new Map(status.topics.map(({ topicId, name }) => [topicId, name]));
   const lines = status.brokers.flatMap(({ id, isFenced }) => {
     const rows = isFenced ? [] : status.partitions.filter((row) => isRemoved(row, id));
-    return Array.from(Map.groupBy(rows, keepReasonOf), ([reason, kept]) => {
+    const byReason = Map.groupBy(rows, (row) => keepReasonOf(row, UNEXAMINED_COPY)!);
+    return Array.from(byReason, ([reason, kept]) => {
       const { topicId, partition } = kept[0]!;
       const which = `${names.get(topicId) ?? topicId}-${partition}${kept.length > 1 ? ", …" : ""}`;
       return `broker ${id} keeps ${counted(kept.length, "removed replica")} (${which}): ${KEEP_REASONS[reason]}`;

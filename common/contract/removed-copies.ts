@@ -16,7 +16,7 @@ export const KEEP_REASONS = {
   offline: "the partition has no leader",
   belowMinIsr: "the partition has fewer than min.insync.replicas intact in-sync replicas",
   unsynced: "the in-sync replicas have not synced the records to disk",
-  uncompared: "the copy has not been compared with the leader's log",
+  comparisonDue: "the copy has not been compared with the leader's log",
 } as const;
 
 export type KeepReason = keyof typeof KEEP_REASONS;
@@ -27,6 +27,24 @@ export function replicaShortageOf(row: PartitionRow): "offline" | "belowMinIsr" 
   return intactHolders(row).length < row.minIsr ? "belowMinIsr" : null;
 }
 
-/** A broker deletes its copy after the last of these steps, the comparison. */
-export const keepReasonOf = (row: PartitionRow): KeepReason =>
-  replicaShortageOf(row) ?? (row.awaitsSync === true ? "unsynced" : "uncompared");
+/** What a removed broker knows about its copy, beyond the row. */
+export interface RemovedCopy {
+  /** It has no records, not even pending ones. */
+  readonly isEmpty: boolean;
+  /** False after a rollback to version 0.2.0, whose controller never clears `awaitsSync`. */
+  readonly isSyncReported: boolean;
+  /** It was compared with the log of the row's leader, and the records that the leader lacks are set aside. */
+  readonly isCompared: boolean;
+}
+
+/** A copy with records, of which only the row is known. */
+export const UNEXAMINED_COPY: RemovedCopy = { isEmpty: false, isSyncReported: true, isCompared: false };
+
+/** Null if a broker that the row lists as `removed` may delete its copy now. Otherwise the first step that remains. */
+export function keepReasonOf(row: PartitionRow, copy: RemovedCopy): KeepReason | null {
+  if (copy.isEmpty) return null;
+  const shortage = replicaShortageOf(row);
+  if (shortage !== null) return shortage;
+  if (row.awaitsSync === true && copy.isSyncReported) return "unsynced";
+  return copy.isCompared ? null : "comparisonDue";
+}

@@ -17,7 +17,7 @@ export type Placement =
   | "surplus"
   /** No longer a replica. The broker keeps its copy until the replicas have synced their logs. */
   | "retained"
-  /** No longer a replica. The broker was permitted to delete its copy, and has not confirmed the deletion. */
+  /** No longer a replica. The replicas have synced, and the broker has not confirmed the deletion of its copy. */
   | "released"
   | "none";
 

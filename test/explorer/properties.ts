@@ -1,5 +1,5 @@
 import type { Offset } from "#base/ids.ts";
-import { keepReasonOf } from "#contract/removed-copies.ts";
+import { keepReasonOf, UNEXAMINED_COPY } from "#contract/removed-copies.ts";
 import { isUncompared } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Event } from "../../controller/machine/events.ts";
@@ -87,7 +87,8 @@ export function noteRow(world: World, election: Election): void {
   const { row } = world;
   checkDemotionStep(row, election);
   for (const broker of world.brokers) {
-    broker.wasSpare = row.removed.includes(broker.id) && (broker.wasSpare || keepReasonOf(row) === "uncompared");
+    broker.wasSpare =
+      row.removed.includes(broker.id) && (broker.wasSpare || keepReasonOf(row, UNEXAMINED_COPY) === "comparisonDue");
   }
   if (row.leader < 0 || (world.broker(row.leader).outage !== null && election.event.kind !== "brokerRegistered"))
     return;

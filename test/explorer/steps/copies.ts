@@ -50,7 +50,8 @@ export function* copySteps(world: World, broker: Broker): Generator<Step> {
   }
   if (!row.removed.includes(id)) return;
   const isEmpty = log.logStart === endOf(log) && pending === null;
-  if (isEmpty || (leader !== null && keepReasonOf(row) === "uncompared")) {
+  // The step compares the copy itself, which needs a running leader.
+  if (keepReasonOf(row, { isEmpty, isSyncReported: true, isCompared: leader !== null }) === null) {
     const label = (): string => `broker ${id} deletes its removed replica`;
     yield { label, isAutomatic: true, run: (next) => deleteRemoved(next, next.broker(id)) };
   }

@@ -4,5 +4,8 @@ export * from "#contract/removed-copies.ts";
 
 export const replicaShortageOf: typeof original.replicaShortageOf = () => null;
 
-export const keepReasonOf: typeof original.keepReasonOf = (row) =>
-  row.awaitsSync === true ? "unsynced" : "uncompared";
+export const keepReasonOf: typeof original.keepReasonOf = (row, { isEmpty, isSyncReported, isCompared }) => {
+  if (isEmpty) return null;
+  if (row.awaitsSync === true && isSyncReported) return "unsynced";
+  return isCompared ? null : "comparisonDue";
+};
