@@ -341,7 +341,7 @@ export const incidents: readonly Incident[] = [
       /Progressing=False WaitingForBroker: .* remove 1 from spec.demotedBrokers/,
     ],
     status: [/demoted/],
-    alerts: ["TidemarkBrokerDemoted", "TidemarkPartitionsUnderReplicated"],
+    alerts: ["TidemarkBrokerDemoted", "TidemarkPartitionsUnderReplicated", "TidemarkResourceStalled"],
     alertsInMinutes: 25,
     remedy: (site) => site.edit({ demotedBrokers: [] }),
   },
