@@ -8,6 +8,9 @@ import { tlsSchema } from "./listener-tls.ts";
 import { cidrSchema, peersSchema } from "./network-peers.ts";
 import { authenticationSchema } from "./security.ts";
 
+/** Kubernetes 1.31 ignores `maxLength` in the cost of `string()`, and would reject the CRD as too expensive. */
+const IS_SUM = "type(one.advertisedPort) == string && one.advertisedPort.endsWith('{ordinal}')";
+
 /** What brokers, operator and Prometheus talk to: a port of every broker pod that no listener may take. */
 export const BROKER_HTTP_PORT = 8081;
 /** Its name in the pod. */
@@ -199,7 +202,7 @@ export const listenersSchema = Type.Array(listenerSchema, {
       rule:
         "self.all(one, !has(one.expose) || !has(one.expose.hostTemplate) || " +
         `one.expose.hostTemplate.matches(r'${BROKER_PLACEHOLDER}') || ` +
-        "(has(one.advertisedPort) && string(one.advertisedPort).endsWith('{ordinal}')))",
+        `(has(one.advertisedPort) && ${IS_SUM}))`,
       message: "must have {ordinal} in expose.hostTemplate or in advertisedPort: each broker needs its own address",
       holds: (listeners: readonly Listener[]) =>
         listeners.every(
@@ -227,9 +230,7 @@ export const listenersSchema = Type.Array(listenerSchema, {
       holds: (listeners: readonly Listener[]) => new Set(listeners.map(({ port }) => port)).size === listeners.length,
     },
     {
-      rule:
-        "self.all(one, !has(one.type) || one.type != 'nodeport' || !has(one.advertisedPort) || " +
-        "string(one.advertisedPort).endsWith('{ordinal}'))",
+      rule: "self.all(one, !has(one.type) || one.type != 'nodeport' || !has(one.advertisedPort) || " + `(${IS_SUM}))`,
       message:
         "must have an advertisedPort such as 31000+{ordinal} with type nodeport: each broker needs its own node port",
       holds: (listeners: readonly Listener[]) =>
@@ -242,9 +243,7 @@ export const listenersSchema = Type.Array(listenerSchema, {
 });
 
 const FIRST_PORT = "int(string(one.advertisedPort).replace('+{ordinal}', ''))";
-/** Kubernetes 1.31 ignores the maxLength of an int-or-string, so another `string()` would exceed its cost budget. */
-const ORDINAL =
-  "(type(one.advertisedPort) == string && one.advertisedPort.endsWith('{ordinal}') ? self.replicas - 1 : 0)";
+const ORDINAL = `(${IS_SUM} ? self.replicas - 1 : 0)`;
 
 /** The port that one broker's clients are told: 31000+{ordinal} is 31002 for broker 2. */
 export function advertisedPortOf(advertisedPort: string | number, ordinal: number): number {

@@ -946,7 +946,8 @@ spec:
                         expose.hostTemplate and expose.type
                     - rule: self.all(one, !has(one.expose) || !has(one.expose.hostTemplate) ||
                         one.expose.hostTemplate.matches(r'[{](ordinal|pod|nodeId|nodePodName)[}]') ||
-                        (has(one.advertisedPort) && string(one.advertisedPort).endsWith('{ordinal}')))
+                        (has(one.advertisedPort) && type(one.advertisedPort) == string &&
+                        one.advertisedPort.endsWith('{ordinal}')))
                       message: "must have {ordinal} in expose.hostTemplate or in advertisedPort: each broker needs its own address"
                     - rule: self.all(one, !has(one.loadBalancerClass) || (has(one.type) && one.type == 'loadbalancer'))
                       message: must have a loadBalancerClass only with type loadbalancer; remove it, or set the type
@@ -954,8 +955,8 @@ spec:
                       message: must have loadBalancerSourceRanges only with type loadbalancer; for other types, use networkPolicyPeers
                     - rule: self.all(one, self.exists_one(other, other.port == one.port))
                       message: must have unique ports; give every listener its own port
-                    - rule: self.all(one, !has(one.type) || one.type != 'nodeport' || !has(one.advertisedPort) ||
-                        string(one.advertisedPort).endsWith('{ordinal}'))
+                    - rule: self.all(one, !has(one.type) || one.type != 'nodeport' || !has(one.advertisedPort) || (type(one.advertisedPort) ==
+                        string && one.advertisedPort.endsWith('{ordinal}')))
                       message: "must have an advertisedPort such as 31000+{ordinal} with type nodeport: each broker needs its own node port"
                   items:
                     type: object
