@@ -95,3 +95,20 @@ test("a hand-over with an ultimatum replaces the partition's planned hand-over",
   expect(sent).toMatchObject([{ attempt: 1 }, { attempt: 2, ultimatum: {} }]);
   expect(await planned).toEqual([false]);
 });
+
+test("a hand-over with an ultimatum begins when the commit of a planned hand-over has failed", async () => {
+  const cluster = new TestCluster();
+  const { question } = await asked(cluster);
+  const sent: { type: string }[] = [];
+  const commits: ((answer: { kind: "moved"; isMoved: boolean }) => void)[] = [];
+  const handOvers = new HandOvers(cluster, {
+    send: (_, message) => sent.push(message) > 0,
+    submit: (_, onAnswer) => void commits.push(onAnswer),
+  });
+  const move = { ...question, leader: brokerId(1) };
+  void handOvers.run([{ ...move, ultimatum: undefined }], "demotion");
+  handOvers.onReady(move.leader, { ...question, type: "handOverReady", attempt: 1, isReady: true });
+  void handOvers.run([{ ...move, ultimatum: { endMs: 0, alternatives: [], onProgress: () => {} } }], "demotion");
+  commits[0]!({ kind: "moved", isMoved: false });
+  expect(sent.slice(1)).toMatchObject([{ type: "handOverVoid" }, { type: "handOver", ultimatum: {} }]);
+});

@@ -27,6 +27,8 @@ interface Pending {
   timer: Timer | null;
   /** It was submitted to the queue, and may still be committed after its caller has given up. */
   isSubmitted: boolean;
+  /** The hand-over with an ultimatum that begins when this one has failed. */
+  successor?: Pending | undefined;
 }
 
 export interface HandOverLinks {
@@ -107,6 +109,11 @@ export class HandOvers {
       pending.move.leader === broker && pending.cause === cause && !pending.isSubmitted;
     for (const { done } of this.#waiting.filter(isCancelled)) done(false);
     this.#waiting = this.#waiting.filter((pending) => !isCancelled(pending));
+    for (const pending of this.#pending.values()) {
+      if (pending.successor === undefined || !isCancelled(pending.successor)) continue;
+      pending.successor.done(false);
+      pending.successor = undefined;
+    }
     for (const pending of [...this.#pending.values()].filter(isCancelled)) {
       this.#sayVoid(broker, { ...pending.move, attempt: pending.attempt });
       this.#end(pending, false);
@@ -122,9 +129,10 @@ export class HandOvers {
     const all = [...this.#waiting.splice(0), ...this.#pending.values()];
     this.#pending.clear();
     this.#plannedCount = 0;
-    for (const { timer, done } of all) {
+    for (const { timer, done, successor } of all) {
       timer?.cancel();
       done(false);
+      successor?.done(false);
     }
   }
 
@@ -139,8 +147,10 @@ export class HandOvers {
   /** A planned hand-over of the partition gives way: it would let appends go on before the forced election. */
   #beginUrgent(pending: Pending): void {
     const planned = this.#pending.get(partitionKey(pending.move));
-    if (planned?.isSubmitted === false) this.#end(planned, false);
-    this.#begin(pending);
+    if (planned === undefined) return this.#begin(pending);
+    planned.successor?.done(false);
+    planned.successor = pending;
+    if (!planned.isSubmitted) this.#end(planned, false);
   }
 
   #begin(pending: Pending): void {
@@ -185,6 +195,8 @@ export class HandOvers {
     if (pending.move.ultimatum === undefined) this.#plannedCount--;
     pending.timer?.cancel();
     pending.done(isMoved);
+    if (isMoved) pending.successor?.done(false);
+    else if (pending.successor !== undefined) this.#begin(pending.successor);
     this.#next();
   }
 }
