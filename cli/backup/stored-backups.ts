@@ -29,5 +29,7 @@ export const findPoint = (source: ObjectStoreSettings, target: RestoreTarget): P
 /** `backupId` is `CLUSTER-ID/GENERATION`. */
 export function removePin(source: ObjectStoreSettings, pin: { backupId: string; name: string }): Promise<boolean> {
   const [clusterId = "", generation = ""] = pin.backupId.split("/");
-  return withStore(source, (store) => new StoredBackup(store, { clusterId, generation }).unpin(pin.name));
+  return withStore(source, (store) =>
+    new StoredBackup(store, { clusterId, generation }).unpin(pin.name, { isFinal: true }),
+  );
 }

@@ -8,6 +8,10 @@ import { promisify } from "node:util";
 import { afterAll, describe, expect, jest, test } from "@jest/globals";
 import { Run } from "#testing/tidemark.ts";
 
+/** Without the markers of removed pins, which keep no object. */
+const restorePinsIn = (bucket: string): string[] =>
+  globSync(path.join(bucket, "*/backup/*/pins/restore-*/*")).filter((file) => !file.includes(".unpinned-"));
+
 jest.setTimeout(180_000);
 
 const root = path.resolve(import.meta.dirname, "../..");
@@ -111,7 +115,7 @@ describe("a restore with bad input", () => {
       expect(existsSync(at(`new-${index}`))).toBe(false);
     };
     await Promise.all(cases.map(check));
-    expect(globSync(path.join(missing.bucket, "*/backup/*/pins/restore-*/*"))).toEqual([]);
+    expect(restorePinsIn(missing.bucket)).toEqual([]);
   });
 
   test("does not overwrite a data directory", async () => {
@@ -124,7 +128,7 @@ describe("a restore with bad input", () => {
     const { bucket, bundles } = bucketCopy("partial");
     for (const bundle of bundles) writeFileSync(bundle, readFileSync(bundle).reverse());
     expect(await failureOf("again", "--restore", bucket)).toContain("--allow-partial");
-    const [pin] = globSync(path.join(bucket, "*/backup/*/pins/restore-*/*"));
+    const [pin] = restorePinsIn(bucket);
     await start(`tidemark up --data again --restore ${bucket} --allow-partial`);
     expect([existsSync(pin!), globSync(at("again/failed-restore-*/broker-0")).length]).toEqual([false, 1]);
   });

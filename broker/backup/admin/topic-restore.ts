@@ -59,7 +59,7 @@ export async function restoreTopic(
   });
   const rejection = await create(host, { ...restore, lost: restorable.lost, validateOnly: false });
   if (rejection === null) return result;
-  await resolved.backup.unpin(pin);
+  await resolved.backup.unpin(pin, { isFinal: true });
   throw rejection;
 }
 

@@ -199,12 +199,13 @@ export class StoredBackup {
     throw new BackupError("PointNotFound", `restore point ${point.id} has just expired; choose a later one`);
   }
 
-  /** Resolves to false if there is no such pin. */
-  async unpin(name: string, { isGenerationRemoved = false } = {}): Promise<boolean> {
+  /**
+   * Resolves to false if there is no such pin.
+   * @param options.isFinal  The pin is never created again, so it needs no marker.
+   */
+  async unpin(name: string, { isFinal = false } = {}): Promise<boolean> {
     const copies = (await this.pinObjects(name)).filter(({ isMarker }) => !isMarker);
     if (copies.length === 0) return false;
-    // Only a pin that may be created again needs a marker. A restore never reuses the name of its pin.
-    const isFinal = isGenerationRemoved || name.startsWith(restorePinName(""));
     for (const [pointId, ofPoint] of isFinal ? [] : Map.groupBy(copies, ({ id }) => id)) {
       await this.store.put(this.keys.pinMarker(name, pointId, highestCopy(ofPoint)), bodyOf(MARKER)).catch((error) => {
         // Removing a pin is a way to free a full bucket.

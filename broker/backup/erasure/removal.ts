@@ -115,7 +115,7 @@ async function deleteInOrder(
 ): Promise<void> {
   const deleter = new Deleter(store);
   const isPoint = (key: string): boolean => backups.some((one) => key.startsWith(one.keys.pointsPrefix));
-  for (const { backup, name } of pins) await backup.unpin(name, { isGenerationRemoved: backups.includes(backup) });
+  for (const { backup, name } of pins) await backup.unpin(name, { isFinal: backups.includes(backup) });
   // Oldest first, so that an interruption makes no older restore point the latest.
   for (const key of keys.filter(isPoint).reverse()) await deleter.add(key);
   await deleter.flush();

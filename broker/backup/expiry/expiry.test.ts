@@ -136,6 +136,20 @@ test.each([true, false])(
   },
 );
 
+test("a late DELETE does not remove the pin of a restore that is offered again", async () => {
+  const scene = sceneOf();
+  const { first } = await withRetention(scene);
+  const { backup, store } = scene.written;
+  await backup.pin("restore-c1", first);
+  const late = store.hold({ operation: "delete", times: 1 });
+  const givenUp = backup.unpin("restore-c1");
+  await late.reached;
+  await backup.pin("restore-c1", first);
+  late.end();
+  await givenUp;
+  expect(await backup.pins()).toMatchObject([{ name: "restore-c1" }]);
+});
+
 test("a pin can be removed from a full bucket", async () => {
   const scene = sceneOf();
   const { backup, store } = scene.written;

@@ -123,20 +123,21 @@ export class RestoreCoordinator {
     this.#isRejected = isRejected;
     // The request may be corrected while the controller waits, and the pin would take precedence over the new target.
     const isDeferred = response.errorCode === kafkaErrors.BROKER_NOT_AVAILABLE && isPending(cluster.restore);
-    if ((isRejected || isDeferred) && offer.unpinnedUntilMs === null) await this.#deletePin(backup, pinName);
+    if ((isRejected || isDeferred) && offer.unpinnedUntilMs === null)
+      await this.#deletePin(backup, pinName, { isFinal: false });
   }
 
   async #unpin(pins: readonly ObsoletePin[]): Promise<void> {
     for (const { name, point, store } of pins) {
       if (store === null) this.#warnOfPin(name, "the broker no longer has the object store");
-      else await this.#deletePin(new StoredBackup(store, point), name);
+      else await this.#deletePin(new StoredBackup(store, point), name, { isFinal: true });
       if (!this.#host.tasks.isStopped) this.#host.session.sendBackup({ type: "restoreUnpinned", name });
     }
   }
 
-  async #deletePin(backup: StoredBackup, name: string): Promise<void> {
+  async #deletePin(backup: StoredBackup, name: string, options: { isFinal: boolean }): Promise<void> {
     try {
-      await backup.unpin(name);
+      await backup.unpin(name, options);
     } catch (error) {
       if (!isAccessDenied(error)) throw error;
       this.#warnOfPin(name, failureOf(error)!.message);

@@ -152,7 +152,9 @@ export class Restores {
   ): void {
     const { cluster, source } = restored;
     restored.until(() => (cluster.store.state.restore?.phase === "done" ? null : "the restore is not done"));
-    const pin = source.objects.keys().find((key) => key.includes(`/pins/restore-${cluster.clusterId}/`));
+    // The marker of a removed pin keeps no object.
+    const pins = source.objects.keys().filter((key) => !key.includes(".unpinned-"));
+    const pin = pins.find((key) => key.includes(`/pins/restore-${cluster.clusterId}/`));
     if (pin !== undefined && faults.count === 0) throw new RestoreViolation(INDEPENDENT_COPY, `the pin ${pin} is left`);
     source.objects.clear();
     faults.end();
