@@ -40,6 +40,8 @@ export interface Bounds {
   /** The assignments that an administrator may request. */
   readonly targets?: readonly (readonly number[])[];
   readonly heals?: true;
+  /** The metadata is recovered at most once, from the current row or from the first one. This uses no budget. */
+  readonly recoversFrom?: "current" | "first";
 }
 
 const PAIR = { brokers: 2, replicas: [0, 1] };
@@ -74,6 +76,19 @@ export const SMALL = {
   },
   deletions: { ...PAIR, minIsr: 1, faults: ["stop"], budget: { writes: 2, faults: 2, deletions: 1, endedWaits: 1 } },
   retention: { ...PAIR, minIsr: 2, faults: ["stop", "lostEnd"], budget: { writes: 2, faults: 1, retentions: 1 } },
+  "emptied-logs": {
+    ...PAIR,
+    minIsr: 1,
+    faults: ["powerLoss", "lostEnd"],
+    budget: { writes: 2, faults: 2, retentions: 1 },
+  },
+  recoveries: {
+    ...PAIR,
+    minIsr: 1,
+    faults: ["stop"],
+    recoversFrom: "first",
+    budget: { writes: 2, faults: 1, retentions: 1 },
+  },
   gaps: { ...PAIR, minIsr: 2, faults: ["powerLoss", "gap"], budget: { writes: 2, faults: 2, endedWaits: 1 } },
   flushed: { ...PAIR, minIsr: 2, isFlushed: true, faults: ["powerLoss", "diskLoss"], budget: { writes: 2, faults: 2 } },
   damage: {
@@ -160,6 +175,7 @@ export const LARGE = {
     faults: ["stop"],
     budget: { writes: 3, faults: 3, deletions: 1, endedWaits: 2 },
   },
+  // This search fails: see docs/development/testing.md.
   "removed-deletions": {
     ...PAIR,
     minIsr: 1,
@@ -173,8 +189,7 @@ export const LARGE = {
     faults: ["stop", "lostEnd"],
     budget: { writes: 2, faults: 2, retentions: 1, endedWaits: 1 },
   },
-  // This search violates `kept`. Once both replicas have lost their log ends, the last ISR counts as unknown. If the
-  // next leader then loses every record above its log start, its empty log wins over a longer log outside the ISR.
+  // This search fails: see docs/development/testing.md.
   "repeated-losses": {
     ...PAIR,
     minIsr: 2,
@@ -192,6 +207,30 @@ export const LARGE = {
     minIsr: 2,
     faults: ["damage", "powerLoss"],
     budget: { writes: 2, faults: 3, endedWaits: 1 },
+  },
+} as const satisfies Record<string, Bounds>;
+
+const RECOVERED = { ...PAIR, minIsr: 1, faults: ["stop"] } as const;
+
+/** These searches find the violations that docs/development/testing.md lists. They run only by name. */
+export const FAILING = {
+  "deletions-after-loss": {
+    ...PAIR,
+    minIsr: 1,
+    faults: ["powerLoss", "lostEnd"],
+    budget: { writes: 2, faults: 3, retentions: 1 },
+  },
+  "deletions-after-recovery": {
+    ...RECOVERED,
+    faults: ["lostEnd"],
+    recoversFrom: "current",
+    budget: { writes: 2, faults: 1, retentions: 1 },
+  },
+  "recovery-after-loss": { ...RECOVERED, recoversFrom: "current", budget: { writes: 2, faults: 2, endedWaits: 1 } },
+  "forgotten-loss": {
+    ...RECOVERED,
+    recoversFrom: "first",
+    budget: { writes: 2, faults: 2, retentions: 1, endedWaits: 1 },
   },
 } as const satisfies Record<string, Bounds>;
 

@@ -9,6 +9,7 @@ import { decide } from "../../controller/machine/decide.ts";
 import type { Decision } from "../../controller/machine/decision.ts";
 import type { Event } from "../../controller/machine/events.ts";
 import { checkInvariants } from "../../controller/machine/invariants.ts";
+import { recoveredChanges } from "../../controller/machine/recovered-metadata.ts";
 import {
   EMPTY_STORED_STATE,
   isAlive,
@@ -105,6 +106,12 @@ export class Controller {
       const result = run(state, event);
       return { to: result.state === state ? from : this.#indexOf(result.state), answer: result.answer };
     });
+  }
+
+  /** The state after a recovery of the metadata that has found the row of the state `source`. */
+  recovered(from: number, { source }: { source: number }): number {
+    const changes = recoveredChanges(this.states[source]!.state, { kept: null, epoch: VERSION.controllerEpoch });
+    return this.#indexOf(apply(this.states[from]!.state, changes, VERSION));
   }
 
   #indexOf(state: State): number {

@@ -4,7 +4,7 @@
  * Exit code 1 after a counterexample, 2 for wrong usage.
  */
 import { parseArgs } from "node:util";
-import { type Bounds, LARGE, SMALL, WALK_COUNTS, WALKED } from "./bounds.ts";
+import { type Bounds, FAILING, LARGE, SMALL, WALK_COUNTS, WALKED } from "./bounds.ts";
 import { inject, PLANTS } from "./plants.ts";
 
 const OPTIONS = {
@@ -57,7 +57,8 @@ async function main(): Promise<boolean> {
   const seeds = { firstSeed: positiveInteger(values.seed), count: positiveInteger(values.walks ?? `${walkCount}`) };
   const defaults = plant === null ? [...Object.keys(table), "walks"] : [plant.search];
   const names = positionals.length > 0 ? positionals : defaults;
-  const searches = names.map((name) => ({ name, bounds: named<Bounds>({ ...SMALL, ...LARGE, walks: WALKED }, name) }));
+  const known = { ...SMALL, ...LARGE, ...FAILING, walks: WALKED };
+  const searches = names.map((name) => ({ name, bounds: named<Bounds>(known, name) }));
   // A plant changes a module while it is loaded, so the product is imported later.
   if (plant !== null) inject(plant);
   let failures = 0;

@@ -18,11 +18,15 @@ export function submit(world: World, event: Event): Decision["answer"] {
   world.stateIndex = to;
   if (world.row === before) return answer;
   noteRow(world, { before, event });
+  publishRow(world);
+  return answer;
+}
+
+export function publishRow(world: World): void {
   for (const broker of world.brokers) {
     if (isConnected(broker)) applyRow(world, broker);
     else if (broker.stream === "delayed") broker.stream = "behind";
   }
-  return answer;
 }
 
 /** Models `Replica.applyRow` for the controller's current row. */

@@ -53,6 +53,21 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     search: "deletions",
     violates: "reported",
   },
+  "missed-deletion-ignored": {
+    file: "controller/machine/log-comparison/election.ts",
+    edit: ["if (logStart <= (best.logStart ?? FIRST_OFFSET))", "if (true)"],
+    search: "emptied-logs",
+    violates: "deleted",
+  },
+  "emptied-leader-resigns": {
+    file: "broker/replication/damage/conflict-verdict.ts",
+    edit: [
+      "const hasOthers =",
+      'if (leader.logStart > 0 && leader.logStart === leader.highWatermark) return "resigned"; const hasOthers =',
+    ],
+    search: "deletions",
+    violates: "replaced",
+  },
   "high-watermark-bounds-commits": {
     file: "broker/replication/discard-rule.ts",
     edit: ["precedesLoss ? to :", "false ? to :"],

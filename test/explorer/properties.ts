@@ -1,4 +1,4 @@
-import type { Offset } from "#base/ids.ts";
+import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import { keepReasonOf, UNEXAMINED_COPY } from "#contract/removed-copies.ts";
 import { isUncompared } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -7,7 +7,7 @@ import { waitsOf } from "../../controller/machine/offline-partitions.ts";
 import { isReassigning, targetOf } from "../../controller/machine/reassignment.ts";
 import { isDemoted } from "../../controller/machine/state.ts";
 import { reassignmentObstacle } from "../../controller/moves/stall-causes.ts";
-import { endOf, has, hasIntact, includes, lastEpochOf, type RecordId, recordsOf } from "./log.ts";
+import { endOf, has, hasIntact, includes, type Log, lastEpochOf, type RecordId, recordsOf } from "./log.ts";
 import { type Broker, type CommittedRecord, isConnected, type Limit, type World } from "./world.ts";
 
 /** The promises of docs/guarantees.md. */
@@ -15,6 +15,8 @@ export const PROPERTIES = {
   kept: "a committed record that a broker has intact stays in the partition",
   reported: "a committed record leaves the partition only after a loss was reported",
   exportable: "a broker sets a committed record aside before it deletes a copy that the leader lacks",
+  deleted: "no leader shows a record whose deletion was confirmed",
+  replaced: "no leader shows an older record in place of a committed record that was deleted",
   redundant: "a demotion shrinks no ISR below min ISR or below two, and elects only a compared ISR or ELR member",
   available: "without further faults, the partition gets a working leader or names what it waits for",
 } as const;
@@ -52,11 +54,13 @@ function continuesWithoutGap(world: World, { epoch, offset }: RecordId): boolean
   return epoch === lastEpochOf(log);
 }
 
+const endsWait = (event: Event): boolean =>
+  event.kind === "uncleanElectionRequested" || (event.kind === "logEndsReported" && event.expired !== null);
+
 /** The limit of docs/guarantees.md that permits the election of a leader without this record; null if none does. */
 function limitOf(world: World, record: CommittedRecord, { before, event }: Election): Limit | null {
   const { row } = world;
   const isForced = event.kind === "uncleanElectionRequested";
-  const isWaitEnded = isForced || (event.kind === "logEndsReported" && event.expired !== null);
   const canExtend = !isForced && continuesWithoutGap(world, record);
   const holders = world.brokers.filter((one) => hasIntact(one.log, record) || (canExtend && hasPending(one, record)));
   // Limit 7: every last in-sync replica has lost the record, and nothing shows it.
@@ -66,9 +70,22 @@ function limitOf(world: World, record: CommittedRecord, { before, event }: Elect
   if (holders.length === 0) return "afterGap";
   if (holders.some(isConnected)) return null;
   // Limit 1: only absent replicas have the record, and the wait for them has expired or was ended.
-  if (isWaitEnded) return "lateReplica";
+  if (endsWait(event)) return "lateReplica";
   // "Waits": the copies exist only because their brokers were down when they should have deleted them.
   return holders.every(({ wasSpare }) => wasSpare) ? "spareCopy" : null;
+}
+
+/** The leader epoch that a log shows at a deleted record's offset; null if it shows none, or a later one. */
+function returnedEpochOf({ epochs, logStart }: Log, { epoch, offset }: RecordId): LeaderEpoch | null {
+  const shown = offset < logStart ? undefined : epochs[offset];
+  return shown !== undefined && shown <= epoch ? shown : null;
+}
+
+/** Like a record, a deletion is kept only while a replica has it, and the election may wait for that replica. */
+function isDeletionUnknown(world: World, { offset }: RecordId, event: Event): boolean {
+  const witnesses = world.brokers.filter(({ log }) => log.logStart > offset);
+  if (witnesses.some(isConnected)) return false;
+  return endsWait(event) || witnesses.every(({ wasSpare }) => wasSpare);
 }
 
 const isrFloorOf = ({ minIsr }: PartitionRow): number => Math.max(minIsr, 2);
@@ -98,6 +115,11 @@ export function noteRow(world: World, election: Election): void {
     const isReported = record.isReported || (row.lossyEpoch ?? -1) > record.epoch;
     return { ...record, isReported, limit: record.limit ?? (isElection ? limitOf(world, record, election) : null) };
   });
+  if (!isElection) return;
+  world.deleted = world.deleted.map((record) => {
+    const isMissed = world.broker(row.leader).log.logStart <= record.offset;
+    return isMissed && isDeletionUnknown(world, record, election.event) ? { ...record, deletion: "unknown" } : record;
+  });
 }
 
 /** A log conflict can still restore a record that the leader lacks. After `cause`, nothing can. */
@@ -122,8 +144,34 @@ export function noteCommits(world: World, leader: Broker, previous: Offset): voi
 }
 
 export function noteDeletion(world: World, records: readonly RecordId[]): void {
-  world.deleted = [...world.deleted, ...records];
+  // A late replica may delete a record that has left the partition under a limit.
+  const departed = world.ledger.filter(({ limit }) => limit !== null);
+  for (const record of records.filter((one) => !includes(world.deleted, one))) {
+    world.deleted = [...world.deleted, { ...record, deletion: includes(departed, record) ? "unknown" : "started" }];
+  }
   world.ledger = world.ledger.filter((record) => !includes(records, record));
+}
+
+/** Every replica that may lead next hides the offsets below `lowWatermark`. */
+export function noteLowWatermark(world: World, { leaderEpoch }: PartitionRow, lowWatermark: Offset): void {
+  // A lossy election has passed over this leader, which is a late replica although it still runs.
+  if (leaderEpoch < (world.row.lossyEpoch ?? -1)) return;
+  world.deleted = world.deleted.map((record) =>
+    record.offset < lowWatermark && record.epoch <= leaderEpoch ? { ...record, deletion: "confirmed" } : record,
+  );
+}
+
+/** Checks what the current leader shows at the offsets of deleted records. */
+export function checkDeletions(world: World): void {
+  const leader = world.leaderOf(world.row);
+  if (leader === null) return;
+  for (const record of world.deleted) {
+    const epoch = returnedEpochOf(leader.log, record);
+    if (epoch === null || record.deletion === "unknown") continue;
+    const cause = `leader ${leader.id} shows ${nameOf({ epoch, offset: record.offset })}`;
+    if (epoch < record.epoch) throw new Violation("replaced", `${cause} in place of ${nameOf(record)}`);
+    if (record.deletion === "confirmed") throw new Violation("deleted", cause);
+  }
 }
 
 /** Checks the copies that a step other than a fault has deleted. */

@@ -1,12 +1,13 @@
+import { RECOVERY_EPOCHS_AHEAD } from "#contract/damage.ts";
 import type { Bounds } from "./bounds.ts";
 import type { Controller } from "./controller.ts";
 import { fingerprintOf } from "./fingerprint.ts";
 import { applyRow, reportDamage } from "./metadata.ts";
-import { checkDiscards, forgetDestroyed, Violation } from "./properties.ts";
+import { checkDeletions, checkDiscards, forgetDestroyed, Violation } from "./properties.ts";
 import { copySteps } from "./steps/copies.ts";
 import { demotionSteps } from "./steps/demotions.ts";
 import { electionSteps } from "./steps/elections.ts";
-import { absenceSteps, faultSteps } from "./steps/faults.ts";
+import { absenceSteps, faultSteps, recoverySteps } from "./steps/faults.ts";
 import { followerSteps } from "./steps/follower.ts";
 import { advance, leaderSteps } from "./steps/leader.ts";
 import { moveSteps } from "./steps/moves.ts";
@@ -31,7 +32,7 @@ export function initialWorld(bounds: Bounds, controller: Controller): World {
 }
 
 export function stepsOf(world: World): Step[] {
-  const steps = [...moveSteps(world), ...(world.row.leader < 0 ? electionSteps(world) : [])];
+  const steps = [...moveSteps(world), ...recoverySteps(world), ...(world.row.leader < 0 ? electionSteps(world) : [])];
   for (const broker of world.brokers) {
     if (!isConnected(broker)) steps.push(...absenceSteps(world, broker));
     if (world.budget.demotions !== undefined) steps.push(...demotionSteps(world, broker));
@@ -53,7 +54,9 @@ export function take(before: World, { run, uses }: Step): { world: World; error:
     if (uses !== "faults") checkDiscards(world, { before });
     forgetDestroyed(world);
     for (const broker of world.brokers) if (broker.leadership !== null) advance(world, broker);
-    if (world.row.leaderEpoch > LEADER_EPOCH_MAX) throw new Violation("available", "the elections do not end");
+    checkDeletions(world);
+    const electionCount = world.row.leaderEpoch % RECOVERY_EPOCHS_AHEAD;
+    if (electionCount > LEADER_EPOCH_MAX) throw new Violation("available", "the elections do not end");
   });
   return { world, error };
 }

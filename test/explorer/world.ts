@@ -56,6 +56,14 @@ export interface CommittedRecord extends RecordId {
   readonly limit: Limit | null;
 }
 
+export interface DeletedRecord extends RecordId {
+  /**
+   * - `confirmed`: a leader could have responded to DeleteRecords, because every electable replica hides the offset.
+   * - `unknown`: a leader that has missed the deletion was elected while no available replica knew of it.
+   */
+  readonly deletion: "started" | "confirmed" | "unknown";
+}
+
 export interface Step {
   readonly label: () => string;
   /** The cluster takes this step automatically. Faults, clients and administrators may never act. */
@@ -102,7 +110,7 @@ export class World {
   /** The committed records that neither a client nor retention has deleted, and that a disk has intact. */
   ledger: readonly CommittedRecord[];
   /** A leader that has missed the deletion may commit these records again. */
-  deleted: readonly RecordId[];
+  deleted: readonly DeletedRecord[];
   /** The records that the last step has set aside. */
   setAside: readonly RecordId[] = [];
 

@@ -7,13 +7,14 @@ import {
   offset,
   type StorageId,
 } from "#base/ids.ts";
+import { RECOVERY_EPOCHS_AHEAD } from "#contract/damage.ts";
 import { NO_LOSS } from "#contract/known-loss.ts";
 import { missingEndOf } from "../../../broker/storage/directory/decide/opened-checkpoint.ts";
 import { isAlive } from "../../../controller/machine/state.ts";
 import type { Fault, Outage } from "../bounds.ts";
 import { PARTITION, registered } from "../controller.ts";
 import { endOf, has, intactRecordsOf, type Log, type RecordId, synced, truncated } from "../log.ts";
-import { applyRow, submit } from "../metadata.ts";
+import { applyRow, publishRow, submit } from "../metadata.ts";
 import { type Broker, emptyBroker, type Step, type World } from "../world.ts";
 import { setProgress } from "./leader.ts";
 
@@ -53,6 +54,18 @@ export function* faultSteps(world: World, broker: Broker): Generator<Step> {
     const label = (): string => `FAULT: offset ${damagedOffset} is damaged on broker ${id}`;
     yield { label, uses: "faults", run: (next) => void (next.broker(id).log = { ...log, damagedOffset }) };
   }
+}
+
+export function* recoverySteps({ bounds: { recoversFrom }, row }: World): Generator<Step> {
+  if (recoversFrom === undefined || row.leaderEpoch >= RECOVERY_EPOCHS_AHEAD) return;
+  yield {
+    label: () => `FAULT: the metadata is lost, and is recovered from the ${recoversFrom} row`,
+    run(next) {
+      const source = recoversFrom === "first" ? 0 : next.stateIndex;
+      next.stateIndex = next.controller.recovered(next.stateIndex, { source });
+      publishRow(next);
+    },
+  };
 }
 
 function remainsOf(log: Log, fault: Fault): Remains[] {

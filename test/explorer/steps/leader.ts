@@ -1,17 +1,17 @@
-import { type BrokerId, higherOffset, type Offset, partitionEpoch } from "#base/ids.ts";
+import { type BrokerId, FIRST_OFFSET, higherOffset, lowerOffset, type Offset, partitionEpoch } from "#base/ids.ts";
 import type { IsrProposal } from "#contract/control.ts";
 import { isExcludedByDemotion } from "#contract/demoted-replicas.ts";
 import { syncingReplicas } from "#contract/removed-copies.ts";
-import { isUncompared } from "#contract/replica-standing.ts";
+import { isUncompared, lastMembersOf } from "#contract/replica-standing.ts";
 import { highWatermarkMembers, nextHighWatermark } from "../../../broker/replication/leader/high-watermark.ts";
-import { committedIsr, mayJoinIsr } from "../../../broker/replication/leader/isr-state.ts";
+import { committedIsr, maximalIsr, mayJoinIsr } from "../../../broker/replication/leader/isr-state.ts";
 import { hasFollowed } from "../../../broker/replication/leader/progress.ts";
 import { needsTargetSync } from "../../../broker/replication/leader/target-sync.ts";
 import { isAlive } from "../../../controller/machine/state.ts";
 import { CURRENT_EPOCH, PARTITION } from "../controller.ts";
 import { appended, deletedBelow, endOf, recordsOf, synced } from "../log.ts";
 import { submit } from "../metadata.ts";
-import { noteCommits, noteDeletion } from "../properties.ts";
+import { noteCommits, noteDeletion, noteLowWatermark } from "../properties.ts";
 import { type Broker, isConnected, type Progress, type Step, type World } from "../world.ts";
 
 /* The steps of a broker that leads according to its own row, and of its clients. */
@@ -160,4 +160,15 @@ export function advance(world: World, leader: Broker): void {
   const input = { previous, members, isrSize: isr.length, minIsr };
   leader.highWatermark = nextHighWatermark(input, { ackedEndOf: (id) => ackedEndOf(leader, id) });
   if (leader.highWatermark > previous) noteCommits(world, leader, previous);
+  if (leader.log.logStart > FIRST_OFFSET) noteLowWatermark(world, world.rowOf(leader), lowWatermarkOf(world, leader));
+}
+
+/** Models `RecordDeletion`. A client may request the deletion of records that retention has deleted already. */
+function lowWatermarkOf(world: World, leader: Broker): Offset {
+  const { followers, pendingIsr } = leader.leadership!;
+  const row = world.rowOf(leader);
+  const electable = [...maximalIsr(pendingIsr ?? committedIsr(row.isr)), ...lastMembersOf(row)];
+  const startOf = (id: BrokerId): Offset =>
+    id === leader.id || followers[id]!.isAligned ? world.broker(id).log.logStart : FIRST_OFFSET;
+  return electable.map(startOf).reduce(lowerOffset);
 }
