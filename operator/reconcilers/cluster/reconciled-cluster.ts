@@ -177,7 +177,9 @@ export class ReconciledCluster {
       progress: this.#demotionProgress.update(observed.status?.demotionProgress ?? [], nowMs),
     });
     const isWritten = await this.#writeStatus(observed, { ...facts, console: consoleStatus, mirroring, demotions });
-    if (hasFailed || !isWritten) return RETRY;
+    // No watch reports that the placeholder's pod is gone, and an autoscaler removes its node during a long backoff.
+    const isFreeingNode = observed.placeholder.statefulSet === null && observed.placeholder.pod !== null;
+    if ((hasFailed && !isFreeingNode) || !isWritten) return RETRY;
     const rests = [restOf(observed, facts), componentRestOf(consoleStatus?.ready ?? null), componentRestOf(mirroring)];
     if (isGrowthNear(observed, facts.storage)) rests.push(TURN_MS);
     return { requeueAfterMs: Math.min(...rests), hasFailed: false };

@@ -12,7 +12,8 @@ import { type Done, execute } from "./execute.ts";
 /** Brokers cannot start on a new template while an object of these kinds is missing. */
 const NEEDED: ReadonlySet<string> = new Set(["ServiceAccount", "ConfigMap", "StatefulSet"]);
 
-const yieldsQuota = (action: Action): boolean => "yieldsQuota" in action && action.yieldsQuota === true;
+const needsCurrentClaims = (action: Action): boolean =>
+  "needsCurrentClaims" in action && action.needsCurrentClaims === true;
 
 /** Executes the planned actions of one Cluster, and reports them in Events and in the log. */
 export class ActionRunner {
@@ -64,10 +65,10 @@ export class ActionRunner {
     let hasFailed = false;
     let remaining: number | null = null;
     let isStale = false;
-    const mustYield =
-      claims.length > 0 && actions.some(yieldsQuota) && (await this.#isAnyClaimGone({ cluster, claims }));
+    const areClaimsStale =
+      claims.length > 0 && actions.some(needsCurrentClaims) && (await this.#hasUnseenDeletion({ cluster, claims }));
     for (const action of actions) {
-      if (mustYield && yieldsQuota(action)) continue;
+      if (areClaimsStale && needsCurrentClaims(action)) continue;
       if (isStale && action.kind === "delete" && action.object.kind === "Pod") continue;
       const done = await execute(action, { kubernetes, control, applied: this.#applied, observed });
       if (done.kind === "kept") {
@@ -101,17 +102,19 @@ export class ActionRunner {
   }
 
   /**
-   * The deletion of a PVC frees quota before the watch reports it, and its broker needs that quota for a new
-   * volume. The watch then triggers the next reconcile.
+   * Whether the cache lacks the deletion of a PVC. The plan might then use the quota that the PVC's broker needs, or
+   * move replicas back onto the deleted volume. The watch triggers the next reconcile.
    */
-  async #isAnyClaimGone({ cluster, claims }: Pick<ClusterObserved, "cluster" | "claims">): Promise<boolean> {
+  async #hasUnseenDeletion({ cluster, claims }: Pick<ClusterObserved, "cluster" | "claims">): Promise<boolean> {
     const { namespace, name } = objectNameOf(cluster);
     const options = { namespace, labels: { [CLUSTER_LABEL]: name }, isMetadataOnly: true };
     const listed = await this.#ports.kubernetes.list("PersistentVolumeClaim", options);
     // A full disk must grow even if the PVCs cannot be listed.
     if (listed.kind !== "done") return false;
-    const uids = new Set(listed.value.map(({ metadata }) => metadata.uid));
-    return claims.some(({ uid }) => !uids.has(uid));
+    const terminating = new Map(
+      listed.value.map(({ metadata }) => [metadata.uid, metadata.deletionTimestamp !== undefined]),
+    );
+    return claims.some(({ uid, isTerminating = false }) => terminating.get(uid) !== isTerminating);
   }
 
   /** A rejected action that is no longer planned has no later success that would clear its error. */

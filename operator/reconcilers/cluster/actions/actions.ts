@@ -27,8 +27,8 @@ export type Action =
       readonly isRequired?: boolean;
       /** If the PVC is rejected, a smaller one is created, down to this size. */
       readonly sizeMin?: string;
-      /** The action uses storage quota, so it waits if a PVC that the plan has seen is gone. */
-      readonly yieldsQuota?: boolean;
+      /** The action waits if a PVC was deleted since the cache saw it. */
+      readonly needsCurrentClaims?: boolean;
     }
   | {
       readonly kind: "delete";
@@ -49,14 +49,19 @@ export type Action =
       readonly object: ObjectIdentity;
       readonly patch: object;
       /** As for `create`. */
-      readonly yieldsQuota?: boolean;
+      readonly needsCurrentClaims?: boolean;
       /** Message of the Event about the automatic expansion that this patch belongs to. */
       readonly says?: string | undefined;
     }
   /** An administrative request to the cluster's controller. */
   | { readonly kind: "ask"; readonly key: string; readonly request: AdminRequest }
   /** A request that moves partitions: the controller answers how many are left. */
-  | { readonly kind: "move"; readonly key: string; readonly request: MoveRequest };
+  | {
+      readonly kind: "move";
+      readonly key: string;
+      readonly request: MoveRequest;
+      readonly needsCurrentClaims?: boolean;
+    };
 
 /** One very object: another one of the same name has another uid, and is left alone. */
 export interface ObjectIdentity {

@@ -151,7 +151,7 @@ export function resizeActions(cluster: ClusterResource, storage: StoragePlan): A
       key: resizeKey(claim, size),
       object: claimIdentity(cluster, claim),
       patch: { spec: { resources: { requests: { storage: size } } } },
-      yieldsQuota: amount(size) > amount(claim.requested),
+      needsCurrentClaims: amount(size) > amount(claim.requested),
       says: storage.growth?.message,
     }),
   );
@@ -225,7 +225,14 @@ export function scaleActions(observed: ClusterObserved, scale: ScalePlan): Actio
   });
   return [
     ...deletions.values(),
-    ...requests.map((request): Action => ({ kind: "move", key: `${request.kind} ${brokerOf(request)}`, request })),
+    ...requests.map(
+      (request): Action => ({
+        kind: "move",
+        key: `${request.kind} ${brokerOf(request)}`,
+        request,
+        needsCurrentClaims: request.kind === "drainBroker" && !request.isDraining,
+      }),
+    ),
   ];
 }
 

@@ -53,8 +53,7 @@ export function withGrowth(observed: ClusterObserved, plan: StoragePlan): Storag
   const full = disksAbove(observed, FULL_SHARE);
   const expandable = full.filter(({ claim }) => amount(claim.capacity) < amount(maxSize));
   if (amount(plan.size) >= amount(maxSize) || (full.length > 0 && expandable.length === 0)) {
-    const message = `${plan.conditionState.message} For further growth, raise spec.storage.maxSize.`;
-    return reporting(plan, condition("True", "MaxSizeReached", message));
+    return reporting(plan, condition("True", "MaxSizeReached", "For further growth, raise spec.storage.maxSize."));
   }
   // A smaller volume is waiting for its replacement.
   const due = expandable.filter(({ claim }) => amount(claim.requested) >= amount(plan.size));
@@ -68,13 +67,12 @@ export function withGrowth(observed: ClusterObserved, plan: StoragePlan): Storag
   return proven === undefined ? reporting(plan, mismatchOf(first)) : withStep(observed, plan, proven);
 }
 
-/** Any other finding about the volumes takes precedence. A lasting one must not hide an obstacle, so it is extended. */
-function reporting(plan: StoragePlan, conditionState: ConditionState | null): StoragePlan {
-  const { reason, message } = plan.conditionState;
-  if (conditionState === null) return plan;
-  if (reason === "AsWished") return { ...plan, conditionState };
-  if (reason !== "DiffersFromSpec" || conditionState.reason === "MaxSizeReached") return plan;
-  return { ...plan, conditionState: { ...plan.conditionState, message: `${message} ${conditionState.message}` } };
+/** A change of the volumes takes precedence. A lasting finding neither hides this one, nor is hidden by it. */
+function reporting(plan: StoragePlan, finding: ConditionState | null): StoragePlan {
+  const settled = plan.conditionState;
+  if (finding === null || !["AsWished", "DiffersFromSpec"].includes(settled.reason)) return plan;
+  const message = `${settled.message} ${finding.message}`;
+  return { ...plan, conditionState: { ...(settled.reason === "AsWished" ? finding : settled), message } };
 }
 
 /** What will prevent the next step, before any disk is full. */

@@ -44,7 +44,7 @@ export function planMissingClaims(observed: ClusterObserved, replicas: number): 
       key: claimKey(object.metadata.name),
       object,
       sizeMin,
-      yieldsQuota: !lost.includes(broker),
+      needsCurrentClaims: !lost.includes(broker),
     };
   };
   return {

@@ -175,7 +175,7 @@ export function continueBatch(situation: Situation, members: readonly Member[]):
     awaitPreconditions(situation) ??
     awaitCapacity(situation, batch) ??
     working(`Deleting the volume of ${listed(intact)}.`, {
-      actions: intact.map((one) => claimDeletion(situation, one)),
+      actions: intact.map((one) => claimDeletion(situation, one, old)),
     })
   );
 }
@@ -209,28 +209,32 @@ function awaitDrain(situation: Situation, members: readonly Member[], batch: Bat
   return waiting ?? working(message);
 }
 
-function claimDeletion(situation: Situation, member: Member): Action {
+function claimDeletion(situation: Situation, member: Member, batch: readonly Member[]): Action {
   const claim = oldClaimOf(situation, member);
   assert(claim !== undefined && isOutdated(situation, claim), "only the noted, outdated PVC is deleted");
   assert(member.isDraining && holdsNothing(member), "only the volume of a broker that holds nothing is deleted");
   const says = `Deleted the outdated PVC ${claim.name} of the drained broker ${member.id}.`;
-  const object = claimFor(situation.cluster, member.id, { size: currentSizeOf(situation) });
+  const size = currentSizeOf(situation);
+  const object = claimFor(situation.cluster, member.id, { size });
+  // The larger volumes of the batch's other brokers need quota too.
+  const others = batch.flatMap((one) => (one === member ? [] : (oldClaimOf(situation, one) ?? [])));
+  const reservedBytes = others.reduce((sum, { requested }) => sum + Math.max(0, amount(size) - amount(requested)), 0);
   // The PVC of a temporary broker is the precedent.
-  const successor = { object, freedQuota: quotaOf(claim), hasPrecedent: true };
+  const successor = { object, freedQuota: quotaOf(claim, reservedBytes), hasPrecedent: true };
   // An autoscaler may have removed the free node since the Nodes were read.
   const isPostponed = situation.nodes.isCached === true;
   return { ...deleteClaim(situation.cluster, claim, says), successor, isPostponed };
 }
 
-/** What a PVC counts towards ResourceQuotas. */
-function quotaOf({ requested, storageClass }: Claim): Record<string, number> {
+/** What a PVC counts towards ResourceQuotas, without the storage that is reserved for other PVCs. */
+function quotaOf({ requested, storageClass }: Claim, reservedBytes: number): Record<string, number> {
   const ofClass = `${storageClass}.storageclass.storage.k8s.io`;
   return {
     persistentvolumeclaims: 1,
     "count/persistentvolumeclaims": 1,
-    "requests.storage": amount(requested),
+    "requests.storage": amount(requested) - reservedBytes,
     [`${ofClass}/persistentvolumeclaims`]: 1,
-    [`${ofClass}/requests.storage`]: amount(requested),
+    [`${ofClass}/requests.storage`]: amount(requested) - reservedBytes,
   };
 }
 

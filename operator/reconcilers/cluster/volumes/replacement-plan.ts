@@ -3,6 +3,7 @@ import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
 import { isPaused } from "../../../specs/custom-resources.ts";
 import { RETIRE_ANNOTATION } from "../../../specs/naming.ts";
 import type { ConditionState } from "../../conditions.ts";
+import { isStuck } from "../../summary.ts";
 import type { Action } from "../actions/actions.ts";
 import { activeControllerStatus, type ClusterObserved } from "../observation/cluster-observed.ts";
 import { copyNote, type ReplacementScale } from "../plans/scale-plan.ts";
@@ -94,7 +95,11 @@ function nextStep(situation: Situation, members: readonly Member[]): Step {
   if (members.length > 0) return unreadable ?? continueBatch(situation, members);
   const extra = status.brokers.filter(({ id }) => id >= cluster.spec.replicas);
   // A removal that has started completes, even if there is new work.
-  if (extra.some(({ isDraining }) => isDraining)) return removeTemporaryBrokers(situation);
+  if (extra.some(({ isDraining }) => isDraining)) {
+    const { conditionState } = awaitBrokers(situation) ?? {};
+    const isBlocked = conditionState !== undefined && isStuck(conditionState);
+    return { ...removeTemporaryBrokers(situation), ...(isBlocked && { conditionState }) };
+  }
   if (unreadable !== null) return unreadable;
   // Moves onto a demoted broker stall until its drain retargets them, so that drain must not wait for moves.
   const unsettled = hasDemoted(status, outdated) ? null : (awaitDemotions(situation) ?? awaitMoves(status));

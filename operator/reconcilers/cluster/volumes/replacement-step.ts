@@ -84,6 +84,8 @@ export function awaitStart(situation: Situation, brokers: readonly number[]): St
     claim?.isPending === false
       ? "a node that can mount its volume; see Degraded"
       : `a free node, and a volume of ${provider}${size}`;
-  const next = stuck.node === "" ? `It needs ${needs}.` : "Check its Events and its log.";
+  const isUnused = claim?.temporaryFor !== undefined && !claim.isPending && !brokerIn(situation, stuck.broker);
+  const alternative = isUnused ? ` It has never run, so you can also delete PVC ${claim.name} and its pod.` : "";
+  const next = stuck.node === "" ? `It needs ${needs}.${alternative}` : "Check its Events and its log.";
   return blocked(`Cannot start ${subject}. Pod ${stuck.name} is not ready${why}. ${next}`);
 }
