@@ -25,6 +25,9 @@ export function followAdvice(state: State, administrator: Administrator): void {
     administrator.edit({ storage: { size: `${Math.ceil(dataBytes / 0.75 / amount("1Gi"))}Gi` } });
   }
   for (const broker of displacedBrokersOf(state)) {
+    if (status.includes(`also delete PVC data-shop-broker-${broker} `) && abandonVolume(world, broker)) {
+      deleteClaimAndPod(world, broker);
+    }
     const isAdvised = world.state("Degraded").includes(`replace-broker="${broker}@`);
     if (isAdvised && abandonVolume(world, broker)) administrator.replaceVolume(broker);
   }

@@ -29,6 +29,8 @@ export interface State {
   readonly admission: SimulatedAdmission;
   readonly setup: Setup;
   readonly manifest: Manifest;
+  /** See `Administrator.hasCordonedLate`. */
+  readonly hasCordonedLate: boolean;
 }
 
 export const replicaCountOf = ({ brokers }: VolumeWorld, broker: number): number =>

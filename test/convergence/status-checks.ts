@@ -39,9 +39,9 @@ export function displacedBrokersOf({ world: { nodes }, setup }: State): number[]
   });
 }
 
-/** The scheduler places a broker that has lost its volume, and may leave partly filled nodes in several racks. */
-export const isSpreadDisturbed = ({ world, setup }: State): boolean =>
-  setup.hasRacks === true && world.nodes.failedVolumes.size > 0;
+/** After a lost disk or a late cordon, the scheduler places a broker without the operator having checked where. */
+export const isSpreadDisturbed = ({ world, setup, hasCordonedLate }: State): boolean =>
+  hasCordonedLate || (setup.hasRacks === true && world.nodes.failedVolumes.size > 0);
 
 export const isExpanding = ({ nodes }: VolumeWorld): boolean =>
   nodes.claims.some(({ isPending, requested, capacity }) => !isPending && amount(requested) > amount(capacity));
@@ -51,6 +51,14 @@ export const hasOutgrownSpec = ({ world, manifest: { storage } }: State): boolea
   world.brokers.inspector
     .overview()
     .brokers.some(({ id }) => usedBytesOf(world, id) > 0.75 * amount(String(storage.maxSize ?? storage.size)));
+
+/** Whether the quota admits the larger volume of one broker at most, while a node's brokers are replaced together. */
+function lacksQuotaForNode({ world, admission, setup: { brokersPerNode = 1 }, manifest }: State): boolean {
+  const addedBytes = Math.max(
+    ...world.nodes.claims.map(({ requested }) => sizeOf(manifest.storage) - amount(requested)),
+  );
+  return brokersPerNode > 1 && addedBytes > 0 && admission.spare("requests.storage") < brokersPerNode * addedBytes;
+}
 
 /** For each real obstacle that only a person can remove, the words by which an administrator would recognize it. */
 function obstaclesOf(state: State): RegExp[] {
@@ -67,7 +75,7 @@ function obstaclesOf(state: State): RegExp[] {
     [displacedBrokersOf(state).length > 0, /Unschedulable/],
     [isSpreadDisturbed(state), /lowers the spread/],
     [manifest.demotedBrokers.length > 0, /spec\.demotedBrokers|is demoted/],
-    [admission.effective.has("requests.storage"), /exceeded quota.*requests\.storage/],
+    [admission.effective.has("requests.storage") || lacksQuotaForNode(state), /exceeded quota.*requests\.storage/],
     [admission.effective.has("persistentvolumeclaims"), /exceeded quota.*persistentvolumeclaims=/],
     [admission.effective.has("count/statefulsets.apps"), /exceeded quota.*count\/statefulsets/],
     [admission.effective.has("labelPolicy"), /cost-center/],
