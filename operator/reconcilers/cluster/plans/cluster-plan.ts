@@ -5,6 +5,7 @@ import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { namesOf } from "../../../specs/naming.ts";
 import { endpointsOf } from "../../../specs/listener-endpoints.ts";
 import { isEphemeral, minSizeOf } from "../../../specs/stateful-set.ts";
+import { limitPerNode } from "../../../specs/scheduling.ts";
 import { hasRoutes } from "../../../specs/tls-routes.ts";
 import { conditionOf } from "../../conditions.ts";
 import { type Action, apply, ask, RECREATION_KEY, resizeKey } from "../actions/actions.ts";
@@ -194,6 +195,7 @@ function actionsOf(
   const successor = (): KubernetesObject =>
     planStatefulSet(context, null, { isProven: false, rollback: null, replaced: null });
   const isRecreated = storage.isRemade && statefulSet !== null && !isFrozen;
+  const isNodeContested = !isFrozen && limitPerNode(cluster) !== null && addsBroker(observed, facts, context);
   const actions: Action[] = [
     ...objectActions(context, budget),
     ...outsideServiceActions(outside, observed.services),
@@ -214,7 +216,7 @@ function actionsOf(
     ...scaleActions(observed, scale),
     ...replaceActions(observed, replace),
     ...facts.replacement.actions,
-    ...(budget.mayRestart ? rollActions(observed, roll) : []),
+    ...(budget.mayRestart && !isNodeContested ? rollActions(observed, roll) : []),
     // Last, because a rejected StatefulSet ends the reconcile.
     ...placeholderActions(observed, context, facts.replacement.placeholder),
   ];
@@ -229,6 +231,15 @@ function actionsOf(
     ...withUnreadyEndpoints(allowed, observed.pods, status),
   ];
 }
+
+/** A new broker's pod could take the node of a restarting broker. Once that pod exists, the roll waits for it. */
+const addsBroker = (
+  { statefulSet, memory }: ClusterObserved,
+  { replacement }: ClusterFacts,
+  context: SpecContext,
+): boolean =>
+  context.replicas > (replicasOf(statefulSet) ?? 0) ||
+  replacement.actions.some(({ kind, key }) => kind === "create" && !memory.refusals.has(key));
 
 /** Pods may change their nodes during a roll, so replicas are moved apart only while no broker restarts. */
 function placementActions({ rack, spread, roll }: ClusterFacts): Action[] {

@@ -38,7 +38,8 @@ export function frozenClaims(observed: ClusterObserved): Claim[] {
   const { cluster, claims } = observed;
   const storageClass = cluster.spec.storage?.storageClass ?? null;
   const isClassProven = claims.some((claim) => !claim.isPending && hasClass(claim, storageClass));
-  const urgent = mayGrow(observed) || isClassProven ? disksAbove(observed, FULL_SHARE).map(({ claim }) => claim) : [];
+  const full = disksAbove(observed, FULL_SHARE).filter(matchesCapacity);
+  const urgent = mayGrow(observed) || isClassProven ? full.map(({ claim }) => claim) : [];
   return claims.filter((claim) => isSuperseded(observed, claim) && !urgent.includes(claim));
 }
 

@@ -48,6 +48,8 @@ export class SimulatedNodes {
   reportsInfeasibleSizes = false;
   /** The pods that the last run could have scheduled with one more node. */
   podsWithoutRoom: KubernetesObject[] = [];
+  /** Whether a node was cordoned or removed while a regular broker's PVC was terminating or unbound. */
+  wasNodeWithdrawnLate = false;
   #addedNodes = 0;
   readonly #platform: FakePlatform;
   readonly #kubernetes: FakeKubernetes;
@@ -121,7 +123,8 @@ export class SimulatedNodes {
     for (const name of names) {
       const metadata = { name, labels: { [NODE_KEY]: name, [ZONE_KEY]: name[0]! } };
       this.#kubernetes.put({ apiVersion: "v1", kind: "Node", metadata, spec: { unschedulable } });
-      this.#schedulable[unschedulable ? "delete" : "add"](name);
+      if (unschedulable) this.#withdraw(name);
+      else this.#schedulable.add(name);
     }
   }
 
@@ -130,7 +133,7 @@ export class SimulatedNodes {
   }
 
   lose(name: string): void {
-    this.#schedulable.delete(name);
+    this.#withdraw(name);
     this.#remove({ kind: "Node", namespace: "", name });
     for (const { broker, node } of this.pods) if (node === name) this.deletePod(broker);
   }
@@ -174,6 +177,13 @@ export class SimulatedNodes {
         const { volume = "", capacity } = this.claim(broker)!;
         return { broker, uid, volume, capacityBytes: amount(capacity) };
       });
+  }
+
+  #withdraw(node: string): void {
+    if (!this.#schedulable.delete(node)) return;
+    this.wasNodeWithdrawnLate ||= this.claims.some(
+      ({ isTerminating, isPending, temporaryFor }) => (isTerminating === true || isPending) && !temporaryFor,
+    );
   }
 
   #remainsAfterDeletion(object: KubernetesObject): boolean {
