@@ -17,8 +17,6 @@ export const sizeOf = ({ size }: Storage): number => amount(String(size));
 
 /** Edits the Cluster, and cordons its retired nodes as the manual says. */
 export class Administrator {
-  /** Whether a node was cordoned after the operator had deleted a PVC, and before its successor was bound. */
-  hasCordonedLate = false;
   readonly #world: VolumeWorld;
   readonly #earlier: Manifest[] = [];
   #manifest: Manifest;
@@ -85,11 +83,7 @@ export class Administrator {
     const listed = manifest.retired;
     // An administrator does not list a node again that the autoscaler has removed.
     const retired = listed.filter((node) => [MISTYPED.node, ...nodes.names, ...this.#manifest.retired].includes(node));
-    const isBetweenVolumes = nodes.claims.some(
-      ({ isTerminating, isPending, temporaryFor }) => (isTerminating === true || isPending) && !temporaryFor,
-    );
-    this.hasCordonedLate ||= isBetweenVolumes && nodes.schedulable.some((node) => retired.includes(node));
-    nodes.add(nodes.names.filter((node) => this.#manifest.retired.includes(node)));
+    nodes.add(nodes.names.filter((node) => this.#manifest.retired.includes(node) && !retired.includes(node)));
     nodes.cordon(nodes.names.filter((node) => retired.includes(node)));
     this.#manifest = { ...manifest, retired };
     this.#write();

@@ -29,8 +29,6 @@ export interface State {
   readonly admission: SimulatedAdmission;
   readonly setup: Setup;
   readonly manifest: Manifest;
-  /** See `Administrator.hasCordonedLate`. */
-  readonly hasCordonedLate: boolean;
 }
 
 export const replicaCountOf = ({ brokers }: VolumeWorld, broker: number): number =>

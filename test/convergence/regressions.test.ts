@@ -140,6 +140,16 @@ test.each<[string, Partial<Setup>, Event[]]>([
       retireNodeOf(0),
     ],
   ],
+  [
+    "a larger size just after the expansion of an outdated volume",
+    growing,
+    [{ kind: "rateLimit", mode: "silent" }, fill, mistypeClass, wait(35), replace({ size: "1Mi" })],
+  ],
+  [
+    "an upgrade that resumes together with a replacement",
+    { brokersPerNode: 1, hasAutoscaler: true, healsLate: true, terminationSeconds: 5 },
+    [{ kind: "demote", brokers: [0] }, wait(7), replace({ size: "1Mi" }), wait(2), upgrade],
+  ],
   ["a scale-up behind a requested demotion", { hasSpareNodes: true }, [{ kind: "demote", brokers: [0] }, scaleUp]],
   [
     "a retirement whose new PVC exceeds the quota",

@@ -68,8 +68,8 @@ export class Run {
   }
 
   get #state(): State {
-    const { manifest, hasCordonedLate } = this.#administrator;
-    return { world: this.#world, admission: this.#admission, setup: this.#scenario.setup, manifest, hasCordonedLate };
+    const { manifest } = this.#administrator;
+    return { world: this.#world, admission: this.#admission, setup: this.#scenario.setup, manifest };
   }
 
   async execute(): Promise<Violation | null> {

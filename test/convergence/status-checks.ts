@@ -39,9 +39,9 @@ export function displacedBrokersOf({ world: { nodes }, setup }: State): number[]
   });
 }
 
-/** After a lost disk or a late cordon, the scheduler places a broker without the operator having checked where. */
-export const isSpreadDisturbed = ({ world, setup, hasCordonedLate }: State): boolean =>
-  hasCordonedLate || (setup.hasRacks === true && world.nodes.failedVolumes.size > 0);
+/** After a lost disk or a withdrawn node, the scheduler places a broker without the operator having checked where. */
+export const isSpreadDisturbed = ({ world, setup }: State): boolean =>
+  world.nodes.wasNodeWithdrawnLate || (setup.hasRacks === true && world.nodes.failedVolumes.size > 0);
 
 export const isExpanding = ({ nodes }: VolumeWorld): boolean =>
   nodes.claims.some(({ isPending, requested, capacity }) => !isPending && amount(requested) > amount(capacity));
