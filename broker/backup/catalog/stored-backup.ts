@@ -1,6 +1,5 @@
 import type { BackupId, BackupWindow, PointRef } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
-import { restorePinName } from "#contract/restore.ts";
 import { isObjectStoreError, type ListedObject, type ObjectStore } from "#ports/object-store.ts";
 import { listed } from "../../remote/store/list-all.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
