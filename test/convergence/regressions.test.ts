@@ -161,6 +161,44 @@ test.each<[string, Partial<Setup>, Event[]]>([
     { hasSpareNodes: true },
     [{ kind: "storage", storage: { size: "3Gi" } }, { kind: "maxSize", isSet: true }, retireNodeOf(1)],
   ],
+  [
+    "a temporary broker that is added while a broker restarts",
+    { brokersPerNode: 2, hasSpareNodes: true, terminationSeconds: 5 },
+    [
+      { kind: "quota", resource: "persistentvolumeclaims", spare: 1 },
+      wait(9.5),
+      upgrade,
+      wait(9.5),
+      { kind: "demote", brokers: [0] },
+      wait(2.5),
+      { kind: "quota", resource: "count/statefulsets.apps", spare: -1 },
+      replace({ size: "1Gi" }),
+    ],
+  ],
+  [
+    "a scale-up while a broker restarts",
+    { brokersPerNode: 1, hasAutoscaler: true, terminationSeconds: 1 },
+    [
+      wait(8.5),
+      retire,
+      retireNodeOf(1),
+      { kind: "demote", brokers: [0] },
+      wait(11.5),
+      mistypeImage,
+      wait(0.5),
+      scaleUp,
+    ],
+  ],
+  [
+    "a PVC from a claim template that was corrected since",
+    { storageClass: "old", hasSlowWatches: true },
+    [limitStorage(1), scaleUp, mistypeClass],
+  ],
+  [
+    "a retirement in which only a new node keeps the spread",
+    { hasSpareNodes: true, hasAutoscaler: true },
+    [retire, replace({ storageClass: "new" })],
+  ],
 ])("the operator converges after %s", async (_, setup, events) => {
   const run = new Run({ setup: { storageClass: "local", nodes: 2, ...setup }, events });
   expect(await run.execute()).toBeNull();

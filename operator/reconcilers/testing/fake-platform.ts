@@ -63,6 +63,9 @@ export abstract class FakePlatform {
     if (status?.observedGeneration !== generation) {
       this.kubernetes.put({
         ...statefulSet,
+        ...(status === undefined && {
+          metadata: { ...statefulSet.metadata, creationTimestamp: timestamp(this.clock.now()) },
+        }),
         status: { observedGeneration: generation, updateRevision: updateRevision() },
       });
     }
@@ -130,7 +133,8 @@ export abstract class FakePlatform {
     const [claim] = volumeClaimTemplates;
     if (claim === undefined) return;
     const labels = { ...claim.metadata.labels, ...selector.matchLabels };
-    const metadata = { name, namespace: statefulSet.metadata.namespace ?? "", labels };
+    const creationTimestamp = timestamp(this.clock.now());
+    const metadata = { name, namespace: statefulSet.metadata.namespace ?? "", labels, creationTimestamp };
     this.kubernetes.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec: claim.spec });
   }
 

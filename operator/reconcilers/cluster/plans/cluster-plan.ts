@@ -5,7 +5,6 @@ import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { namesOf } from "../../../specs/naming.ts";
 import { endpointsOf } from "../../../specs/listener-endpoints.ts";
 import { isEphemeral, minSizeOf } from "../../../specs/stateful-set.ts";
-import { limitPerNode } from "../../../specs/scheduling.ts";
 import { hasRoutes } from "../../../specs/tls-routes.ts";
 import { conditionOf } from "../../conditions.ts";
 import { type Action, apply, ask, RECREATION_KEY, resizeKey } from "../actions/actions.ts";
@@ -35,6 +34,7 @@ import { appliedImage } from "./default-image.ts";
 import { frozenClaims, withGrowth } from "./growth-plan.ts";
 import { heldActions } from "./hold-plan.ts";
 import { planMissingClaims, withRecoveryFirst } from "./missing-claims.ts";
+import { isAddingBroker, isBrokerRestarting } from "./node-contention.ts";
 import { retentionActions } from "./retained-objects.ts";
 import { brokersWithNewAddresses } from "../listeners/new-addresses.ts";
 import { outsideServicesOf } from "../listeners/outside-services.ts";
@@ -132,7 +132,7 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     operatorNamespace: observed.settings.namespace,
     clusterId: "",
     config: accepted.config,
-    replicas: Math.min(scale.replicas, Math.max(startable, present)),
+    replicas: Math.min(scale.replicas, isBrokerRestarting(observed) ? present : Math.max(startable, present)),
     volumeSize: currentSizeOf(observed),
     hasPlatformUser: observed.settings.brokerUser === "platform" && !hasFixedUser(statefulSet, observed.pods),
     kubectlRestart: kubectlRestartOf(statefulSet, observed.pods),
@@ -195,7 +195,7 @@ function actionsOf(
   const successor = (): KubernetesObject =>
     planStatefulSet(context, null, { isProven: false, rollback: null, replaced: null });
   const isRecreated = storage.isRemade && statefulSet !== null && !isFrozen;
-  const isNodeContested = !isFrozen && limitPerNode(cluster) !== null && addsBroker(observed, facts, context);
+  const isNodeContested = !isFrozen && isAddingBroker(observed, facts.replacement, context);
   const actions: Action[] = [
     ...objectActions(context, budget),
     ...outsideServiceActions(outside, observed.services),
@@ -231,15 +231,6 @@ function actionsOf(
     ...withUnreadyEndpoints(allowed, observed.pods, status),
   ];
 }
-
-/** A new broker's pod could take the node of a restarting broker. Once that pod exists, the roll waits for it. */
-const addsBroker = (
-  { statefulSet, memory }: ClusterObserved,
-  { replacement }: ClusterFacts,
-  context: SpecContext,
-): boolean =>
-  context.replicas > (replicasOf(statefulSet) ?? 0) ||
-  replacement.actions.some(({ kind, key }) => kind === "create" && !memory.refusals.has(key));
 
 /** Pods may change their nodes during a roll, so replicas are moved apart only while no broker restarts. */
 function placementActions({ rack, spread, roll }: ClusterFacts): Action[] {

@@ -1,10 +1,11 @@
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import { momentOf } from "../../../resources/timestamp.ts";
 import { CLUSTER_ID_ANNOTATION, INSTANCE_LABEL, ownerOf, STORAGE_CLASS_ANNOTATION } from "../../../specs/naming.ts";
 import { isDeletedWithCluster } from "../../../specs/stateful-set.ts";
 import type { Action, ObjectIdentity } from "../actions/actions.ts";
 import { type ClusterObserved, activeControllerStatus } from "../observation/cluster-observed.ts";
 import { claimTemplateOf } from "./stateful-set-plan.ts";
-import { hasInstanceLabel, ownerUidOf } from "./storage-plan.ts";
+import { type Claim, hasInstanceLabel, ownerUidOf } from "./storage-plan.ts";
 
 /** Claims and token: what may outlive its Cluster, and what others must not take for theirs meanwhile. */
 
@@ -42,6 +43,11 @@ export function retentionActions(observed: ClusterObserved): Action[] {
   const template = claimTemplateOf(observed.statefulSet);
   const clusterId = activeControllerStatus(observed)?.clusterId ?? "";
   const unnamed = clusterId === "" ? [] : volumes.filter((claim) => claim.clusterId === null);
+  const templateSinceMs = momentOf(observed.statefulSet?.metadata.creationTimestamp) ?? 0;
+  // An admission policy may have changed the class. But an older PVC may have the class of an earlier template.
+  const isFromTemplate = ({ isEmpty, storageClass, createdAtMs }: Claim): boolean =>
+    (storageClass !== null && storageClass === template?.storageClass) ||
+    (isEmpty && (template?.storageClass === null || (createdAtMs ?? 0) > templateSinceMs));
   return [
     ...all
       .filter((one) => one.hasInstanceLabel)
@@ -50,9 +56,7 @@ export function retentionActions(observed: ClusterObserved): Action[] {
     // A PVC that the StatefulSet created has the class of the claim template, which may change later.
     ...volumes
       .filter(({ desiredClass }) => desiredClass === null && template !== null)
-      .filter(
-        ({ isEmpty, storageClass }) => isEmpty || (storageClass !== null && storageClass === template?.storageClass),
-      )
+      .filter(isFromTemplate)
       .map((one) => patch(one, "class", { annotations: { [STORAGE_CLASS_ANNOTATION]: template?.storageClass ?? "" } })),
     ...unnamed.map((one) => patch(one, "cluster", { annotations: { [CLUSTER_ID_ANNOTATION]: clusterId } })),
   ];

@@ -1,6 +1,7 @@
 import type { V1PersistentVolumeClaim } from "@kubernetes/client-node";
 import { fieldsOf, type KubernetesObject } from "../../../ports/kubernetes.ts";
 import { quantityOf } from "../../../resources/quantity.ts";
+import { momentOf } from "../../../resources/timestamp.ts";
 import type { ClaimMetadata } from "../../../specs/claim-metadata.ts";
 import {
   CLUSTER_ID_ANNOTATION,
@@ -41,6 +42,7 @@ export interface Claim {
   readonly desiredClass: string | null;
   readonly storageClass: string | null;
   readonly version: string;
+  readonly createdAtMs?: number | null;
   /** Name of its PersistentVolume; absent until it is bound. */
   readonly volume?: string | undefined;
   readonly isTerminating?: boolean;
@@ -86,6 +88,7 @@ export function claimOf(claim: KubernetesObject): Claim {
     desiredClass: claim.metadata.annotations?.[STORAGE_CLASS_ANNOTATION] ?? null,
     storageClass: spec?.storageClassName ?? null,
     version: claim.metadata.resourceVersion ?? "",
+    createdAtMs: momentOf(claim.metadata.creationTimestamp),
     volume: spec?.volumeName,
     isTerminating: claim.metadata.deletionTimestamp !== undefined,
     temporaryFor: claim.metadata.annotations?.[TEMPORARY_ANNOTATION],

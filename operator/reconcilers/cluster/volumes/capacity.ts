@@ -26,7 +26,7 @@ export interface Shortage {
   readonly message: string;
   /** A further temporary broker may resolve it. */
   readonly needsBroker: boolean;
-  /** Only a further node resolves it. */
+  /** A further node resolves it. */
   readonly needsNode?: boolean;
   /** The Nodes are unknown, so the shortage is only suspected. */
   readonly isGuess?: boolean;
@@ -125,11 +125,14 @@ export function shortageOf(
   const likely = mayShare ? lowest(inRacks, onNode) : inRacks;
   const wrong = likely.filter((node) => !keepsSpread(node)).map(({ node }) => node);
   if (wrong.length === 0) return null;
+  const hasFreeNode = usable !== undefined && likely.some((node) => !keepsSpread(node) && onNode(node) === 0);
+  // The scheduler prefers a free node to a shared one of the same rack.
+  const needsNode = mayShare && !hasFreeNode && likely.some(({ rack }) => rack === batch.rack);
   const message =
     `The scheduler may put ${subject} of node ${batch.node}${where} on a node that lowers the spread. ` +
-    `Until the volumes are replaced, cordon ${wrong.sort().slice(0, 10).join(", ")}.`;
-  const hasFreeNode = usable !== undefined && likely.some((node) => !keepsSpread(node) && onNode(node) === 0);
-  return { message, needsBroker: mayShare || hasFreeNode, isGuess: usable === undefined };
+    `Until the volumes are replaced, cordon ${wrong.sort().slice(0, 10).join(", ")}.` +
+    (needsNode ? ` Or add a node${where}.` : "");
+  return { message, needsBroker: mayShare || hasFreeNode, needsNode, isGuess: usable === undefined };
 }
 
 export const sizeOf = ({ balancing }: ClusterOverview, broker: number): number | undefined =>
