@@ -199,6 +199,11 @@ test.each<[string, Partial<Setup>, Event[]]>([
     { hasSpareNodes: true, hasAutoscaler: true },
     [retire, replace({ storageClass: "new" })],
   ],
+  [
+    "a replacement whose temporary broker starts in a rack without brokers",
+    { ...growing, hasRacks: true },
+    [{ kind: "restrict", restriction: "labelPolicy" }, fill, replace({ storageClass: "new" })],
+  ],
 ])("the operator converges after %s", async (_, setup, events) => {
   const run = new Run({ setup: { storageClass: "local", nodes: 2, ...setup }, events });
   expect(await run.execute()).toBeNull();

@@ -125,7 +125,10 @@ function awaitCapacity(situation: Situation, batch: Batch): Step | null {
   // With one temporary broker beside each regular one, the node and rack of a replaced broker are the emptiest.
   const { brokers, cluster } = situation;
   const count = brokers + (cluster.spec.brokersPerNode ?? 1);
-  const brokersMax = Math.min(2 * cluster.spec.replicas, BROKERS_MAX);
+  // A temporary broker in a rack without regular brokers is beside none of them.
+  const racks = [...Map.groupBy(locationsOf(situation), ({ rack }) => rack).values()];
+  const spareRackCount = racks.filter((placed) => placed.every(({ broker }) => broker >= cluster.spec.replicas)).length;
+  const brokersMax = Math.min(2 * cluster.spec.replicas + spareRackCount, BROKERS_MAX);
   if (shortage.needsBroker && count <= brokersMax) return addTemporaryBrokers(situation, count);
   if (shortage.isGuess === true) return null;
   return { ...blocked(shortage.message), ...(shortage.needsNode === true && { placeholder: batch }) };
