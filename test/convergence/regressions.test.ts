@@ -204,6 +204,11 @@ test.each<[string, Partial<Setup>, Event[]]>([
     { ...growing, hasRacks: true },
     [{ kind: "restrict", restriction: "labelPolicy" }, fill, replace({ storageClass: "new" })],
   ],
+  [
+    "a removal of temporary brokers behind a requested demotion",
+    { hasAutoscaler: true },
+    [{ kind: "demote", brokers: [1] }, scaleUp, retireNodeOf(1), wait(30), retireNodeOf(1)],
+  ],
 ])("the operator converges after %s", async (_, setup, events) => {
   const run = new Run({ setup: { storageClass: "local", nodes: 2, ...setup }, events });
   expect(await run.execute()).toBeNull();

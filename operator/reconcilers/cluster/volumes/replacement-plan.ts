@@ -96,9 +96,8 @@ function nextStep(situation: Situation, members: readonly Member[]): Step {
   const extra = status.brokers.filter(({ id }) => id >= cluster.spec.replicas);
   // A removal that has started completes, even if there is new work.
   if (extra.some(({ isDraining }) => isDraining)) {
-    const { conditionState } = awaitBrokers(situation) ?? {};
-    const isBlocked = conditionState !== undefined && isStuck(conditionState);
-    return { ...removeTemporaryBrokers(situation), ...(isBlocked && { conditionState }) };
+    const { conditionState } = removalObstacleOf(situation) ?? {};
+    return { ...removeTemporaryBrokers(situation), ...(conditionState && { conditionState }) };
   }
   if (unreadable !== null) return unreadable;
   // Moves onto a demoted broker stall until its drain retargets them, so that drain must not wait for moves.
@@ -107,6 +106,14 @@ function nextStep(situation: Situation, members: readonly Member[]): Step {
   if (outdated.length > 0 && !hasUnusableBrokers(situation)) return waiting ?? startBatch(situation);
   const areNeeded = extra.some(({ assigned }) => assigned > 0);
   return (areNeeded ? waiting : null) ?? removeTemporaryBrokers(situation);
+}
+
+/** Why the regular brokers cannot take the replicas of the temporary brokers. */
+function removalObstacleOf(situation: Situation): Step | null {
+  const waiting = awaitBrokers(situation);
+  if (waiting !== null && isStuck(waiting.conditionState)) return waiting;
+  const isStalled = situation.status.stalledMoves?.some(({ blocksDrain }) => blocksDrain) === true;
+  return isStalled ? awaitDemotions(situation) : null;
 }
 
 /** Null once the replicas of the previous batch are back. */
