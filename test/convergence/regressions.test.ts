@@ -209,6 +209,14 @@ test.each<[string, Partial<Setup>, Event[]]>([
     { hasAutoscaler: true },
     [{ kind: "demote", brokers: [1] }, scaleUp, retireNodeOf(1), wait(30), retireNodeOf(1)],
   ],
+  [
+    "a retirement whose free node is removed while a quota rejects the temporary broker",
+    { nodes: 3, hasAutoscaler: true, terminationSeconds: 1 },
+    [
+      { kind: "retire", brokers: [0, 1, 2] },
+      { kind: "quota", resource: "persistentvolumeclaims", spare: 1 },
+    ],
+  ],
 ])("the operator converges after %s", async (_, setup, events) => {
   const run = new Run({ setup: { storageClass: "local", nodes: 2, ...setup }, events });
   expect(await run.execute()).toBeNull();

@@ -16,7 +16,16 @@ import { type BrokerPod, cannotStart, isPermanentlyStuck } from "../observation/
 import { amount, type Claim, isTemplateOld } from "../plans/storage-plan.ts";
 import { podProblem } from "../status/pod-problem.ts";
 import { setAsideWarning } from "../status/set-aside-warning.ts";
-import { type Batch, locationsOf, shortageOf, shrinkingOf, sizeOf, sizeProblem, spreadCheckOf } from "./capacity.ts";
+import {
+  type Batch,
+  locationsOf,
+  type Shortage,
+  shortageOf,
+  shrinkingOf,
+  sizeOf,
+  sizeProblem,
+  spreadCheckOf,
+} from "./capacity.ts";
 import { claimOfBroker, isOutdated, isReplacementRequested, requestOf, retiredNodesOf } from "./outdated-volumes.ts";
 import {
   awaitStart,
@@ -122,16 +131,22 @@ function awaitPreconditions(situation: Situation): Step | null {
 function awaitCapacity(situation: Situation, batch: Batch): Step | null {
   const shortage = shortageOf(situation, batch, situation);
   if (shortage === null) return null;
-  // With one temporary broker beside each regular one, the node and rack of a replaced broker are the emptiest.
-  const { brokers, cluster } = situation;
-  const count = brokers + (cluster.spec.brokersPerNode ?? 1);
-  // A temporary broker in a rack without regular brokers is beside none of them.
-  const racks = [...Map.groupBy(locationsOf(situation), ({ rack }) => rack).values()];
-  const spareRackCount = racks.filter((placed) => placed.every(({ broker }) => broker >= cluster.spec.replicas)).length;
-  const brokersMax = Math.min(2 * cluster.spec.replicas + spareRackCount, BROKERS_MAX);
-  if (shortage.needsBroker && count <= brokersMax) return addTemporaryBrokers(situation, count);
+  const count = situation.brokers + (situation.cluster.spec.brokersPerNode ?? 1);
+  if (shortage.needsBroker && count <= brokersMaxOf(situation, shortage)) return addTemporaryBrokers(situation, count);
   if (shortage.isGuess === true) return null;
   return { ...blocked(shortage.message), ...(shortage.needsNode === true && { placeholder: batch }) };
+}
+
+/**
+ * With one temporary broker beside each regular one, the node and rack of a replaced broker are the emptiest. Temporary
+ * brokers that have started elsewhere do not help: in a rack without regular brokers, or while no node was free.
+ */
+function brokersMaxOf(situation: Situation, { hasFreeNode }: Shortage): number {
+  const { replicas } = situation.cluster.spec;
+  const racks = [...Map.groupBy(locationsOf(situation), ({ rack }) => rack).values()];
+  const spareRackCount = racks.filter((placed) => placed.every(({ broker }) => broker >= replicas)).length;
+  const temporaryMax = (hasFreeNode === true ? 2 : 1) * replicas + spareRackCount;
+  return Math.min(replicas + temporaryMax, BROKERS_MAX);
 }
 
 /** Null if every broker below `spec.replicas` runs, apart from `except`. */

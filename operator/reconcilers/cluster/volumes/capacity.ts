@@ -28,6 +28,8 @@ export interface Shortage {
   readonly needsBroker: boolean;
   /** A further node resolves it. */
   readonly needsNode?: boolean;
+  /** The further temporary broker has a node without brokers to start on. */
+  readonly hasFreeNode?: boolean;
   /** The Nodes are unknown, so the shortage is only suspected. */
   readonly isGuess?: boolean;
 }
@@ -118,7 +120,7 @@ export function shortageOf(
   }
   if (new Set(others.map(({ node }) => node)).size < nodesNeeded) {
     const message = `Without ${subject}, replicas of a partition would share a node. Add a node.`;
-    return { message, needsBroker: mayShare };
+    return { message, needsBroker: mayShare, hasFreeNode: usable?.some((node) => onNode(node) === 0) === true };
   }
   // The scheduler prefers the rack with the fewest brokers. A limit per node leaves it no other choice that matters.
   const inRacks = lowest(open, inRack);
