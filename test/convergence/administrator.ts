@@ -85,6 +85,9 @@ export class Administrator {
     const retired = listed.filter((node) => [MISTYPED.node, ...nodes.names, ...this.#manifest.retired].includes(node));
     nodes.add(nodes.names.filter((node) => this.#manifest.retired.includes(node) && !retired.includes(node)));
     nodes.cordon(nodes.names.filter((node) => retired.includes(node)));
+    const { replicas } = this.#manifest;
+    const isAdopting = manifest.replicas > replicas && nodes.claim(replicas)?.temporaryFor !== undefined;
+    nodes.wasBrokerAdoptedLate ||= isAdopting && this.#world.draining.some((broker) => broker < replicas);
     this.#manifest = { ...manifest, retired };
     this.#write();
     return true;

@@ -39,9 +39,11 @@ export function displacedBrokersOf({ world: { nodes }, setup }: State): number[]
   });
 }
 
-/** After a lost disk or a withdrawn node, the scheduler places a broker without the operator having checked where. */
+/** A lost disk, a withdrawn node or a late scale-up can put a broker where the operator has not checked the spread. */
 export const isSpreadDisturbed = ({ world, setup }: State): boolean =>
-  world.nodes.wasNodeWithdrawnLate || (setup.hasRacks === true && world.nodes.failedVolumes.size > 0);
+  world.nodes.wasNodeWithdrawnLate ||
+  world.nodes.wasBrokerAdoptedLate ||
+  (setup.hasRacks === true && world.nodes.failedVolumes.size > 0);
 
 export const isExpanding = ({ nodes }: VolumeWorld): boolean =>
   nodes.claims.some(({ isPending, requested, capacity }) => !isPending && amount(requested) > amount(capacity));

@@ -50,6 +50,8 @@ export class SimulatedNodes {
   podsWithoutRoom: KubernetesObject[] = [];
   /** Whether a node was cordoned or removed while a regular broker's PVC was terminating or unbound. */
   wasNodeWithdrawnLate = false;
+  /** Whether a scale-up made a temporary broker regular while a broker was drained for its new volume. */
+  wasBrokerAdoptedLate = false;
   #addedNodes = 0;
   readonly #platform: FakePlatform;
   readonly #kubernetes: FakeKubernetes;
