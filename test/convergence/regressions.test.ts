@@ -217,6 +217,24 @@ test.each<[string, Partial<Setup>, Event[]]>([
       { kind: "quota", resource: "persistentvolumeclaims", spare: 1 },
     ],
   ],
+  [
+    "an upgrade while a node's brokers get new volumes",
+    { brokersPerNode: 2, hasSlowWatches: true, terminationSeconds: 5 },
+    [retireNodeOf(1), mistypeImage],
+  ],
+  [
+    "a retirement whose quota admits half a node of temporary brokers",
+    { brokersPerNode: 2, hasRacks: true, hasSpareNodes: true },
+    [
+      { kind: "retire", brokers: [0, 1, 2] },
+      { kind: "quota", resource: "persistentvolumeclaims", spare: 1 },
+    ],
+  ],
+  [
+    "a retirement of the last node of a rack",
+    { hasRacks: true, hasAutoscaler: true },
+    [wait(1.5), retire, mistypeImage, wait(19.5), retireNodeOf(0)],
+  ],
 ])("the operator converges after %s", async (_, setup, events) => {
   const run = new Run({ setup: { storageClass: "local", nodes: 2, ...setup }, events });
   expect(await run.execute()).toBeNull();

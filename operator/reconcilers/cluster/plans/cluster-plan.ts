@@ -34,7 +34,7 @@ import { appliedImage } from "./default-image.ts";
 import { frozenClaims, withGrowth } from "./growth-plan.ts";
 import { heldActions } from "./hold-plan.ts";
 import { planMissingClaims, withRecoveryFirst } from "./missing-claims.ts";
-import { isAddingBroker, isBrokerRestarting } from "./node-contention.ts";
+import { isBrokerRestarting, isPlacingBroker } from "./node-contention.ts";
 import { retentionActions } from "./retained-objects.ts";
 import { brokersWithNewAddresses } from "../listeners/new-addresses.ts";
 import { outsideServicesOf } from "../listeners/outside-services.ts";
@@ -195,7 +195,7 @@ function actionsOf(
   const successor = (): KubernetesObject =>
     planStatefulSet(context, null, { isProven: false, rollback: null, replaced: null });
   const isRecreated = storage.isRemade && statefulSet !== null && !isFrozen;
-  const isNodeContested = !isFrozen && isAddingBroker(observed, facts.replacement, context);
+  const isNodeContested = !isFrozen && isPlacingBroker(observed, facts.replacement, context);
   const actions: Action[] = [
     ...objectActions(context, budget),
     ...outsideServiceActions(outside, observed.services),

@@ -29,13 +29,24 @@ export function isBrokerRestarting(observed: ClusterObserved): boolean {
   });
 }
 
-/** Whether no broker may restart in this reconcile. Once the new pod exists, the roll itself waits for it. */
-export function isAddingBroker(
-  { cluster, statefulSet, memory }: ClusterObserved,
+/**
+ * Whether no broker may restart now, because a pod with a new volume is about to look for a node. Once that pod exists,
+ * the roll itself waits for it.
+ */
+export function isPlacingBroker(
+  observed: ClusterObserved,
   replacement: ReplacementPlan,
   context: SpecContext,
 ): boolean {
+  const { cluster, statefulSet, status, memory } = observed;
   if (limitPerNode(cluster) === null) return false;
-  const createsClaim = replacement.actions.some(({ kind, key }) => kind === "create" && !memory.refusals.has(key));
-  return createsClaim || context.replicas > (replicasOf(statefulSet) ?? 0);
+  const changesClaim = replacement.actions.some(
+    (action) =>
+      (action.kind === "create" || (action.kind === "delete" && action.successor && action.isPostponed !== true)) &&
+      !memory.refusals.has(action.key),
+  );
+  const isLosingVolume = (status?.brokers ?? []).some(
+    (broker) => broker.replacement?.volume !== undefined && claimOfBroker(observed, broker.id)?.isTerminating === true,
+  );
+  return changesClaim || isLosingVolume || context.replicas > (replicasOf(statefulSet) ?? 0);
 }

@@ -128,8 +128,8 @@ export function shortageOf(
   const wrong = likely.filter((node) => !keepsSpread(node)).map(({ node }) => node);
   if (wrong.length === 0) return null;
   const hasFreeNode = usable !== undefined && likely.some((node) => !keepsSpread(node) && onNode(node) === 0);
-  // The scheduler prefers a free node to a shared one of the same rack.
-  const needsNode = mayShare && !hasFreeNode && likely.some(({ rack }) => rack === batch.rack);
+  // The scheduler prefers a free node to a shared one, unless its rack has more brokers.
+  const needsNode = mayShare && !hasFreeNode && likely.every((node) => inRack(batch) <= inRack(node));
   const message =
     `The scheduler may put ${subject} of node ${batch.node}${where} on a node that lowers the spread. ` +
     `Until the volumes are replaced, cordon ${wrong.sort().slice(0, 10).join(", ")}.` +

@@ -104,7 +104,10 @@ export function addTemporaryBrokers(situation: Situation, count: number): Step {
 export function awaitTemporaryBrokers(situation: Situation): Step | null {
   const { cluster, brokers, certificates } = situation;
   const { replicas, brokersPerNode = 1 } = cluster.spec;
-  if (brokers < replicas + brokersPerNode) return addTemporaryBrokers(situation, replicas + brokersPerNode);
+  // A node that a quota has left half filled would attract a replaced broker.
+  const nodeCount = Math.max(1, Math.ceil((brokers - replicas) / brokersPerNode));
+  const wanted = replicas + nodeCount * brokersPerNode;
+  if (brokers < wanted) return addTemporaryBrokers(situation, wanted);
   const wrong = temporaryClaims(situation).find((claim) => isOutdated(situation, claim));
   if (wrong !== undefined) return outdatedAgain(situation, wrong);
   const certificate = certificates.states.find(({ lacksExtraBroker }) => lacksExtraBroker);
