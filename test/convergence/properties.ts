@@ -99,7 +99,10 @@ export const cannotExpand = ({ world, manifest: { storage } }: State): boolean =
 
 function staleConditions(state: State): string[] {
   const { world, manifest } = state;
-  const retirement = manifest.retired.includes(MISTYPED.node) ? /^False NodeNotFound/ : /^True/;
+  // A node that was removed before the operator could list it looks like a mistyped name.
+  const { names, listedNames } = world.nodes;
+  const hasUnknownNode = manifest.retired.some((node) => !names.includes(node) && !listedNames.has(node));
+  const retirement = hasUnknownNode ? /^False NodeNotFound/ : /^True/;
   const expected = {
     Reconciled: cannotExpand(state) ? /^True|ResizeRefused/ : /^True/,
     Degraded: manifest.demotedBrokers.length === 0 ? /^False AllWell/ : /^True DemotionRequested/,

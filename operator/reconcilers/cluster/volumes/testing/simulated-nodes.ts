@@ -52,6 +52,8 @@ export class SimulatedNodes {
   wasNodeWithdrawnLate = false;
   /** Whether a scale-up made a temporary broker regular while a broker was drained for its new volume. */
   wasBrokerAdoptedLate = false;
+  /** The nodes that the operator has ever listed. */
+  readonly listedNames = new Set<string>();
   #addedNodes = 0;
   readonly #platform: FakePlatform;
   readonly #kubernetes: FakeKubernetes;
@@ -66,6 +68,13 @@ export class SimulatedNodes {
     const { kubernetes, clock } = platform;
     [this.#platform, this.#kubernetes] = [platform, kubernetes];
     Object.assign(platform, { nodeOf: () => "", podFate: () => "Unschedulable", hasVolumes: false });
+    const list = kubernetes.list.bind(kubernetes);
+    kubernetes.list = async (kind, options) => {
+      const outcome = await list(kind, options);
+      const nodes = kind === "Node" && outcome.kind === "done" ? outcome.value : [];
+      for (const { metadata } of nodes) this.listedNames.add(metadata.name);
+      return outcome;
+    };
     kubernetes.admit = (object) => {
       if (object.kind === PVC) return { status: { phase: "Pending" }, ...object };
       // An update does not cancel a deletion.
