@@ -235,6 +235,21 @@ test.each<[string, Partial<Setup>, Event[]]>([
     { hasRacks: true, hasAutoscaler: true },
     [wait(1.5), retire, mistypeImage, wait(19.5), retireNodeOf(0)],
   ],
+  [
+    "an image that is corrected just before the rollback",
+    { storageClass: "old", nodes: 3, hasSpareNodes: true },
+    [
+      mistypeImage,
+      wait(4.5),
+      { kind: "outage", calls: ["get", "apply", "status", "create", "patch", "delete", "list Node"], seconds: 7 },
+      { kind: "image", image: "tidemark:3" },
+    ],
+  ],
+  [
+    "a scale-up during a roll that fails",
+    { brokersPerNode: 1, terminationSeconds: 5 },
+    [mistypeImage, wait(1.5), scaleUp],
+  ],
 ])("the operator converges after %s", async (_, setup, events) => {
   const run = new Run({ setup: { storageClass: "local", nodes: 2, ...setup }, events });
   expect(await run.execute()).toBeNull();

@@ -2,7 +2,8 @@ import type { SpecContext } from "../../../specs/context.ts";
 import { namesOf } from "../../../specs/naming.ts";
 import { limitPerNode } from "../../../specs/scheduling.ts";
 import type { ClusterObserved } from "../observation/cluster-observed.ts";
-import { claimOfBroker } from "../volumes/outdated-volumes.ts";
+import { cannotStart } from "../observation/pods.ts";
+import { claimOfBroker, retirementHolds } from "../volumes/outdated-volumes.ts";
 import type { ReplacementPlan } from "../volumes/replacement-plan.ts";
 import { idsBetween } from "../volumes/replacement-step.ts";
 import { presentReplicasOf, replicasOf } from "./stateful-set-plan.ts";
@@ -20,10 +21,14 @@ export function isBrokerRestarting(observed: ClusterObserved): boolean {
   const { cluster, pods, overdue, nowMs } = observed;
   if (limitPerNode(cluster) === null) return false;
   const prefix = namesOf(cluster.metadata.name).statefulSet;
+  const holds = retirementHolds(observed);
+  const isRolling = new Set(pods.map(({ revision }) => revision)).size > 1;
   return idsBetween(0, presentReplicasOf(observed) ?? 0).some((broker) => {
     if (claimOfBroker(observed, broker)?.isPending !== false) return false;
     const pod = pods.find((one) => one.broker === broker);
     if (pod === undefined) return !overdue.has(`${prefix}-${broker}`);
+    // A rollback or a corrected pod template restarts this broker again.
+    if (isRolling && pod.node !== "" && cannotStart(pod) && !holds.has(broker)) return true;
     const isRecent = pod.isReady || nowMs - pod.waitsSinceMs < RESTART_MS_MAX;
     return isRecent && (pod.isTerminating || pod.node === "");
   });

@@ -207,7 +207,8 @@ export function planStatefulSet(
   const failed = annotations[FAILED_TEMPLATE_ANNOTATION];
   const isFailed = failed?.split(" ")[0] === hash;
   if (previous !== null && (isFailed || rollback !== null)) {
-    const failure = isFailed ? failed : `${hash} ${rollback}`;
+    // The spec may have been corrected since the failed template was applied.
+    const failure = isFailed ? failed : `${annotations[TEMPLATE_HASH_ANNOTATION] ?? hash} ${rollback}`;
     const image = annotation(REQUESTED_IMAGE_ANNOTATION, previousImageOf(observed));
     return make(previous, { ...kept, ...image, [FAILED_TEMPLATE_ANNOTATION]: failure });
   }
