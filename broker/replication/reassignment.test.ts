@@ -247,6 +247,8 @@ describe("a replica that was removed", () => {
     const readded = cluster.row;
     cluster.row = removal;
     cluster.manager(2).applyRows({ ...nothing, partitions: [removal] });
+    // The copy is compared before it is deleted.
+    await cluster.clock.advance(0);
     cluster.row = readded;
     cluster.manager(2).applyRows({ ...nothing, partitions: [readded] });
     await cluster.clock.advance(300);

@@ -50,6 +50,16 @@ export interface Corrected {
 
 export const corrected: readonly Corrected[] = [
   {
+    title: "A Cluster is `Stalled` whenever it waits for an administrator",
+    reason: "GitOps tools showed progress, and no alert fired, although only a person could end the wait.",
+    test: "operator/reconcilers/cluster/status/pod-problem.test.ts",
+  },
+  {
+    title: "The operator recreates a StatefulSet or a Service only after a dry run",
+    reason: "If the new StatefulSet was rejected, a broker whose pod was deleted never returned.",
+    test: "operator/reconcilers/cluster/actions/successor.test.ts",
+  },
+  {
     title: "The controller demotes a degraded broker, by default",
     reason: "One slow broker delayed or stopped every partition that it held, for as long as it sent heartbeats.",
     test: "controller/demotion/degradation-monitor.test.ts",

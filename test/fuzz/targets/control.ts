@@ -106,7 +106,7 @@ const RESPONSES: Readonly<Record<AdminResponse["kind"], object>> = {
   alterUsers: { changes: [outcome] },
   createAcls: { acls: [outcome] },
   deleteAcls: { filters: [{ ...outcome, deleted: [ACL] }] },
-  manageUser: outcome,
+  manageUser: { ...outcome, isNew: true, hasChanged: true },
   removeManagedUser: outcome,
   alterQuotas: { changes: [outcome] },
   offerRestore: outcome,
