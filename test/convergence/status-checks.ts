@@ -71,7 +71,7 @@ function obstaclesOf(state: State): RegExp[] {
     [storageClass === MISTYPED.storageClass, /StorageClass missing/],
     [isTooSmall(manifest) || hasOutgrownSpec(state), /spec\.storage\.size|disk/],
     [size === MISTYPED.hugeSize, /2Pi/],
-    [setup.hasAutoscaler !== true && fullZonesOf(world).length > 0, /Add a node|free node|Unschedulable/],
+    [setup.hasAutoscaler !== true && fullZonesOf(world).length > 0, /[Aa]dd a node|free node|Unschedulable/],
     [unusedClaimsOf(state).length > 0, /belongs to no broker/],
     [shutOutNodesOf(world).length > 0, /uncordon/],
     [displacedBrokersOf(state).length > 0, /Unschedulable/],
