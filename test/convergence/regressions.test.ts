@@ -250,6 +250,14 @@ test.each<[string, Partial<Setup>, Event[]]>([
     { brokersPerNode: 1, terminationSeconds: 5 },
     [mistypeImage, wait(1.5), scaleUp],
   ],
+  [
+    "a retirement during which the status cannot be written",
+    { nodes: 3, hasSpareNodes: true, hasAutoscaler: true },
+    [
+      { kind: "outage", calls: ["status"], seconds: 20 },
+      { kind: "retire", brokers: [0, 1, 2] },
+    ],
+  ],
 ])("the operator converges after %s", async (_, setup, events) => {
   const run = new Run({ setup: { storageClass: "local", nodes: 2, ...setup }, events });
   expect(await run.execute()).toBeNull();

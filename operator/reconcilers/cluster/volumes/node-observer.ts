@@ -26,6 +26,7 @@ export class NodeObserver {
   #last: { readonly key: string; readonly atMs: number; readonly observed: NodesObserved } | null = null;
   /** By the uid of the PVC. Only volumes with a node affinity are cached, because the others can change their node. */
   #volumes = new Map<string, KubernetesObject>();
+  #seenRetiredNodes: readonly string[] = [];
 
   constructor(ports: ReconcilerPorts) {
     this.#ports = ports;
@@ -36,6 +37,7 @@ export class NodeObserver {
     if (retiredNodesOf(cluster).length === 0 && temporaryClaims(sources).length === 0) {
       this.#last = null;
       this.#volumes.clear();
+      this.#seenRetiredNodes = [];
       return NOT_READ;
     }
     // The key changes when a drain completes, so that a new reading precedes the deletion of a volume.
@@ -58,6 +60,8 @@ export class NodeObserver {
     if (nodes.kind !== "done") return { ...NOT_READ, failure: nodes };
     const names = retiredNodesOf(cluster);
     const retired = nodes.value.filter(({ metadata }) => names.includes(metadata.name));
+    const seen = [...this.#seenRetiredNodes, ...retired.map(({ metadata }) => metadata.name)];
+    this.#seenRetiredNodes = names.filter((name) => seen.includes(name));
     const volumes = new Map<Claim, Volume>();
     const cached = new Map<string, KubernetesObject>();
     for (const claim of names.length === 0 ? [] : claims) {
@@ -88,6 +92,7 @@ export class NodeObserver {
         acceptsBrokers: acceptsBroker(node, cluster.spec),
       })),
       retiredClaims: new Set(claimsWhere((volume) => isVolumeOn(volume, retired)).map(({ uid }) => uid)),
+      seenRetiredNodes: this.#seenRetiredNodes,
       lostClaims: lost.map(({ name }) => name),
       unlocatedClaims: unlocated.map(({ name }) => name),
       failure: null,

@@ -16,6 +16,8 @@ export interface NodesObserved {
   readonly lostClaims?: readonly string[];
   /** Names of the brokers' PVCs whose volumes are local to an unknown node. Known only during a retirement. */
   readonly unlocatedClaims?: readonly string[];
+  /** The listed nodes that this operator has seen. The status lacks them if its write has failed. */
+  readonly seenRetiredNodes?: readonly string[];
   /** An earlier reconcile has read the Nodes, so one may have been removed since. */
   readonly isCached?: boolean;
   /** Why a Node or a PersistentVolume could not be read. */

@@ -38,8 +38,7 @@ export function spreadDuring({ conditionState }: ReplacementPlan, spread: Spread
  */
 export function retiringNodesFieldOf({ cluster, nodes }: ClusterObserved): { retiringNodes?: string[] } {
   const stored = cluster.status?.["retiringNodes"];
-  const existing = nodes.all?.map(({ name }) => name) ?? [];
-  const seen = new Set<unknown>([...(Array.isArray(stored) ? stored : []), ...existing]);
+  const seen = new Set<unknown>([...(Array.isArray(stored) ? stored : []), ...(nodes.seenRetiredNodes ?? [])]);
   const retiringNodes = retiredNodesOf(cluster).filter((name) => seen.has(name));
   return retiringNodes.length === 0 ? {} : { retiringNodes };
 }
