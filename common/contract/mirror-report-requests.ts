@@ -1,5 +1,18 @@
 // The requests of the MirrorReports API, which brokers forward to the controller. None of them changes the metadata.
-import { type Check, flag, list, nullable, object, oneOf, optional, tagged, text, whole } from "../base/shape.ts";
+import {
+  type Check,
+  type CheckCovering,
+  type ChecksByTag,
+  flag,
+  list,
+  nullable,
+  object,
+  oneOf,
+  optional,
+  tagged,
+  text,
+  whole,
+} from "../base/shape.ts";
 import {
   ACCEPTED,
   type CombinedReport,
@@ -65,7 +78,7 @@ export interface ReportResponse {
 }
 
 const limited =
-  (check: Check, lengthMax: number): Check =>
+  <Fields = never>(check: CheckCovering<Fields>, lengthMax: number): CheckCovering<Fields> =>
   (value) =>
     check(value) && (value as { length: number }).length <= lengthMax;
 
@@ -103,7 +116,7 @@ export const reportQuery: Check = tagged("kind", {
   check: object({ check }),
   listChecks: object({ mirrorId: shortText }),
   completeCheck: object({ mirrorId: shortText, id: shortText, result: object(issuesOfProcess) }),
-});
+} satisfies ChecksByTag<ReportQuery, "kind">);
 
 export const reportResponse = object({
   report: optional(object({ ...issueList, state: oneOf(...REPORT_STATES), ageMs: nullable(whole(0)) })),
