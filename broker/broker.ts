@@ -3,16 +3,8 @@ import type { Incarnation } from "#base/ids.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import { Metrics } from "#base/metrics.ts";
 import { abilitiesOf } from "#contract/abilities.ts";
-import {
-  ANNOUNCE_PATH,
-  CONTRACT_VERSION,
-  KAFKA_PATH,
-  PEER_VIEW_PATH,
-  type Refused,
-  type Registration,
-  REPAIR_PATH,
-  REPLICATION_PATH,
-} from "#contract/control.ts";
+import { CONTRACT_VERSION, type Refused, type Registration } from "#contract/control.ts";
+import { ANNOUNCE_PATH, KAFKA_PATH, PEER_VIEW_PATH, REPAIR_PATH, REPLICATION_PATH } from "#contract/internal-routes.ts";
 import { ECHO_PATH } from "#contract/wait-report.ts";
 import type { ByteStream, ExchangeServer } from "#ports/network.ts";
 import type { BrokerPorts, BrokerSetup } from "./broker-setup.ts";

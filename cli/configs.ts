@@ -1,5 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
-import type { ConfigResource } from "#contract/control.ts";
+import type { ConfigResource } from "#contract/admin-calls.ts";
 import { UNSET_THROTTLE_COMMAND } from "#contract/throttles.ts";
 import type { AdminClient } from "../client/admin/admin-client.ts";
 import { ifAvailable, warnIfMisspelt } from "./client/misspellings.ts";

@@ -1,7 +1,7 @@
 import { AttemptFence } from "#base/attempt-fence.ts";
 import { type BrokerId, NO_EPOCH } from "#base/ids.ts";
 import type { MoveOptions } from "#contract/balancing.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import { BackupReports } from "./backup/backup-reports.ts";
 import { ReplicationRaises } from "./backup/replication-raises.ts";

@@ -6,15 +6,14 @@ import { encodeLine } from "#base/json-lines.ts";
 import { type BackupOptions, NO_BACKUP_OPTIONS } from "#contract/backup-options.ts";
 import { DEFAULT_MOVE_OPTIONS, type MoveOptions } from "#contract/balancing.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import {
-  type AdminRequest,
-  type AdminResponse,
-  CONTROL_PATH,
   type ControllerAnnouncement,
   type Delta,
   HEARTBEAT_INTERVAL_MS,
   type PartitionName,
 } from "#contract/control.ts";
+import { CONTROL_PATH } from "#contract/internal-routes.ts";
 import type { ControllerCondition, ControllerStatus, MetadataProblem } from "#contract/controller-status.ts";
 import { isNewer, type MetadataRows, type MetadataVersion } from "#contract/rows.ts";
 import type { Tenancy } from "#contract/mirror.ts";

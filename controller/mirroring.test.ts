@@ -4,7 +4,7 @@ import { type Incarnation, leaderEpoch, NO_EPOCH, offset, type TopicId, topicId 
 import { settle } from "#base/testing/fake-clock.ts";
 import { ABILITIES, MIRRORING } from "#contract/abilities.ts";
 import type { AclRow } from "#contract/acls.ts";
-import type { ConfigChange } from "#contract/control.ts";
+import type { ConfigChange } from "#contract/admin-calls.ts";
 import type { MirrorOutcome, MirrorRequest, SourceTopic, Tenancy } from "#contract/mirror.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { snapshotRows, topicByName } from "./machine/state.ts";

@@ -2,7 +2,7 @@ import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { brokerId } from "#base/ids.ts";
-import type { AdminRequest } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/admin-calls.ts";
 import type { StoreWrite } from "./store/metadata-store.ts";
 import { TestCluster } from "./testing/cluster.ts";
 

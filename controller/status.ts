@@ -1,7 +1,7 @@
 import type { BrokerId } from "#base/ids.ts";
 import { addCount } from "#base/maps.ts";
 import type { BalancingStatus } from "#contract/balancing.ts";
-import type { Reassignment } from "#contract/control.ts";
+import type { Reassignment } from "#contract/admin-calls.ts";
 import type { BackupStatuses, ControllerStanding, ControllerStatus } from "#contract/controller-status.ts";
 import type { HealingStatus } from "#contract/healing.ts";
 import type { MirrorLagSummary } from "#contract/mirror-lag.ts";

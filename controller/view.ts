@@ -1,5 +1,5 @@
 import type { BrokerId, TopicId } from "#base/ids.ts";
-import type { Reassignment } from "#contract/control.ts";
+import type { Reassignment } from "#contract/admin-calls.ts";
 import type { ControllerCondition, ControllerStanding } from "#contract/controller-status.ts";
 import type { ElectionWait } from "#contract/election-wait.ts";
 import { type CombinedReport, NO_REPORT } from "#contract/mirror-report.ts";

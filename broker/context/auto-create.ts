@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { Logger } from "#base/logging.ts";
 import type { BrokerConfig } from "#contract/config-values.ts";
-import type { NewTopic } from "#contract/control.ts";
+import type { NewTopic } from "#contract/admin-calls.ts";
 import { isCoordinatorTopic, newCoordinatorTopic } from "#contract/internal-topics.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";

@@ -1,6 +1,6 @@
 import { type Clock, sleep, within } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { Deadlines } from "../replication/deadlines.ts";
 
 /** The controller, for what only it may decide. Always answers; what it cannot decide comes back as `failed`. */

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { aclKey } from "#contract/acls.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import { quotaEntityKey } from "#contract/quotas.ts";
 import { NO_SECURITY } from "#contract/security.ts";
 import { stringBytes } from "../client-state/state-kinds.ts";

@@ -1,6 +1,7 @@
 import type { Clock, Timer } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { AdminAnswer, AdminCall, AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
+import type { AdminAnswer, AdminCall } from "#contract/control.ts";
 
 /** A call without an answer after this time is reported as timed out. The change may still happen. */
 export const ADMIN_TIMEOUT_MS = 15_000;

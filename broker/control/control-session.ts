@@ -10,12 +10,10 @@ import type { Logger } from "#base/logging.ts";
 import { AdaptiveTimeout } from "#base/adaptive-timeout.ts";
 import { TIERED_STORAGE } from "#contract/abilities.ts";
 import type { BackupReport, FlushBackup } from "#contract/backup-control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import {
   type AdminCall,
-  type AdminRequest,
-  type AdminResponse,
   CONTROL_LINE_BYTES_MAX,
-  CONTROL_PATH,
   type ControllerAnnouncement,
   type Delta,
   HEARTBEAT_INTERVAL_MS,
@@ -30,6 +28,7 @@ import {
   type ToBroker,
   type ToController,
 } from "#contract/control.ts";
+import { CONTROL_PATH } from "#contract/internal-routes.ts";
 import type { HandOver, HandOverVoid } from "#contract/hand-over.ts";
 import type { SkipDamaged } from "#contract/damage.ts";
 import type { CheckConflict, TruncateLog } from "#contract/log-conflict.ts";

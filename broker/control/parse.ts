@@ -13,7 +13,8 @@ import {
   whole,
 } from "#base/shape.ts";
 import { TidemarkError } from "#base/errors.ts";
-import type { AdminResponse, ControllerAnnouncement, ToBroker } from "#contract/control.ts";
+import type { AdminResponse } from "#contract/admin-calls.ts";
+import type { ControllerAnnouncement, ToBroker } from "#contract/control.ts";
 import { reportResponse } from "#contract/mirror-report-requests.ts";
 import {
   aclRow,

@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import {
   DAMAGE_FEATURE,
   DECLARED_LOST_FEATURE,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { type BrokerId, NO_TOPIC_ID, type PartitionIndex } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import { idOf, partitionRow, TestBroker } from "../testing/test-broker.ts";
 import { createTopics } from "#protocol/apis/19-create-topics.ts";
 import { deleteTopics } from "#protocol/apis/20-delete-topics.ts";

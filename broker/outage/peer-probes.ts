@@ -1,6 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { BrokerId } from "#base/ids.ts";
-import { PEER_VIEW_PATH } from "#contract/control.ts";
+import { PEER_VIEW_PATH } from "#contract/internal-routes.ts";
 import { type BrokerRow, isNewer } from "#contract/rows.ts";
 import type { Network } from "#ports/network.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { settle } from "#base/testing/fake-clock.ts";
-import { PEER_VIEW_PATH } from "#contract/control.ts";
+import { PEER_VIEW_PATH } from "#contract/internal-routes.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { metadata } from "#protocol/apis/03-metadata.ts";
 import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from "@jest/globals";
 import type { BrokerId, Incarnation } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
-import { KAFKA_PATH } from "#contract/control.ts";
+import { KAFKA_PATH } from "#contract/internal-routes.ts";
 import type { ByteStream, ExchangeResult, Network } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import { brokerRow, partitionRow, TestBroker } from "../testing/test-broker.ts";

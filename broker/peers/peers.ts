@@ -1,6 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { BrokerId, Incarnation } from "#base/ids.ts";
-import { KAFKA_PATH } from "#contract/control.ts";
+import { KAFKA_PATH } from "#contract/internal-routes.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Network } from "#ports/network.ts";
 import type { BrokerContext } from "../context/context.ts";

@@ -1,7 +1,7 @@
 import type { Clock } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { Semaphore } from "#base/semaphore.ts";
-import { REPAIR_PATH } from "#contract/control.ts";
+import { REPAIR_PATH } from "#contract/internal-routes.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { Supply } from "../storage/repair/supply.ts";
 import { MessageStream } from "./message-stream.ts";

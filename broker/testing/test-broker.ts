@@ -14,7 +14,7 @@ import { Metrics } from "#base/metrics.ts";
 import type { Random } from "#base/random.ts";
 import type { SlabPool } from "#base/slab-pool.ts";
 import { type Able, CONSUMER_GROUPS, SHARE_GROUPS, SYNCED_TRANSACTIONS, TRANSACTIONS } from "#contract/abilities.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { BrokerRow, MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import { StateMemory } from "../client-state/state-memory.ts";
 import { MetadataImage } from "../control/metadata-image.ts";

@@ -2,7 +2,7 @@ import type { ControllerStanding, ControllerStatus } from "#contract/controller-
 import type { Credentials } from "#adapters/tls/credentials.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { MOVE_SETTINGS_PATH, type MoveSettings } from "#contract/move-settings.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import { requestJson } from "./json-request.ts";
 
 const STANDING_TIMEOUT_MS = 2000;

@@ -1,5 +1,5 @@
 import { brokerId } from "#base/ids.ts";
-import type { BrokerRack } from "#contract/control.ts";
+import type { BrokerRack } from "#contract/admin-calls.ts";
 import type { ClusterSpec } from "../../operator/resources/cluster.ts";
 import { requestController, type ControllerAt, controllerStanding } from "../local/controller-client.ts";
 import type { Applied } from "./local-topics.ts";

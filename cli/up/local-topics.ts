@@ -1,6 +1,6 @@
 import { sleep } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import { isCoordinatorTopic, isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
 import { problemOf } from "../../operator/reconcilers/admin-outcome.ts";
 import { type Topic, topicNameOf } from "../../operator/resources/topic.ts";

@@ -1,5 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
-import type { ConfigResource } from "#contract/control.ts";
+import type { ConfigResource } from "#contract/admin-calls.ts";
 import { describeConfigs } from "#protocol/apis/32-describe-configs.ts";
 import { incrementalAlterConfigs } from "#protocol/apis/44-incremental-alter-configs.ts";
 import { resourceTypes } from "#protocol/resource-types.ts";

@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
-import type { Outcome } from "#contract/control.ts";
+import type { Outcome } from "#contract/admin-calls.ts";
 import { skipDamaged } from "#protocol/apis/32001-skip-damaged.ts";
 import { ALL_PARTITIONS, skipStoreCheck } from "#protocol/apis/32004-skip-store-check.ts";
 import { denialText } from "../errors.ts";

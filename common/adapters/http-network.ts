@@ -2,7 +2,7 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { parseJson } from "../base/shape.ts";
-import { INCARNATION_PATH } from "../contract/control.ts";
+import { INCARNATION_PATH } from "../contract/internal-routes.ts";
 import { FEATURES, FEATURES_HEADER, featuresIn } from "../contract/features.ts";
 import type { Address, ExchangeResult, ExchangeServer, Network, ProbeResult } from "../ports/network.ts";
 import type { Tokens } from "../ports/tokens.ts";

@@ -1,5 +1,5 @@
 import type { Logger } from "../base/logging.ts";
-import { INCARNATION_PATH } from "../contract/control.ts";
+import { INCARNATION_PATH } from "../contract/internal-routes.ts";
 import type { Tokens } from "../ports/tokens.ts";
 
 export interface GuardedRequest {

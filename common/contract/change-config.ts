@@ -11,7 +11,7 @@ import {
   validateTopicConfig,
 } from "./config-validation.ts";
 import type { BrokerConfigLayers, ConfigMap } from "./config-values.ts";
-import type { ConfigChange, ConfigResource } from "./control.ts";
+import type { ConfigChange, ConfigResource } from "./admin-calls.ts";
 import { groupLimitProblem } from "./group-limits.ts";
 import { fixedConfigOf } from "./internal-topics.ts";
 

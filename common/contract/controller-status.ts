@@ -1,7 +1,7 @@
 import type { BrokerId, StorageId } from "../base/ids.ts";
 import type { BackupStatus } from "./backup.ts";
 import type { BalancingStatus, MoveCause } from "./balancing.ts";
-import type { Reassignment } from "./control.ts";
+import type { Reassignment } from "./admin-calls.ts";
 import type { DemotionProgress, Suspect } from "./demotion.ts";
 import type { WaitReason } from "./election-wait.ts";
 import type { HealingStatus } from "./healing.ts";

@@ -1,5 +1,5 @@
 import type { BrokerConfig, ConfigMap } from "./config-values.ts";
-import type { NewTopic } from "./control.ts";
+import type { NewTopic } from "./admin-calls.ts";
 
 /** The topic in which coordinators store groups and committed offsets. */
 export const OFFSETS_TOPIC = "__consumer_offsets";

@@ -4,7 +4,7 @@ import { type BrokerEpoch, type BrokerId, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { BackupReport, RestoreProgress } from "#contract/backup-control.ts";
 import type { BackupProgress, Problem } from "#contract/backup.ts";
-import type { AdminResponse } from "#contract/control.ts";
+import type { AdminResponse } from "#contract/admin-calls.ts";
 import type { BackupStatuses } from "#contract/controller-status.ts";
 import type { DecisionQueue } from "../commits/decision-queue.ts";
 import type { CopiedHistory } from "../machine/backup/restore-end.ts";

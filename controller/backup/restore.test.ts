@@ -4,7 +4,7 @@ import { controllerEpoch, type Incarnation } from "#base/ids.ts";
 import { MIRRORING } from "#contract/abilities.ts";
 import type { OfferRestore } from "#contract/backup-control.ts";
 import { DEFAULT_BACKUP_SETTINGS } from "#contract/backup.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import { restorePinName } from "#contract/restore.ts";
 import { apply } from "../machine/apply.ts";
 import { recoveredChanges } from "../machine/recovered-metadata.ts";

@@ -2,7 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId } from "#base/ids.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import { mapInSteps } from "#base/time-slices.ts";
-import type { AdminResponse } from "#contract/control.ts";
+import type { AdminResponse } from "#contract/admin-calls.ts";
 import type { BrokerShare, MoveSelection } from "#contract/move-preview.ts";
 import { type BalancePlan, type BrokerTotals, planBalance } from "#planner/balance.ts";
 import type { ClusterModel, PlacementBlock, PlannerBroker, Planning } from "#planner/model.ts";

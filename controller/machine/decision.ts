@@ -1,5 +1,6 @@
 import type { BrokerEpoch, BrokerId, LeaderEpoch } from "#base/ids.ts";
-import type { AdminResponse, PartitionName, Refused } from "#contract/control.ts";
+import type { AdminResponse } from "#contract/admin-calls.ts";
+import type { PartitionName, Refused } from "#contract/control.ts";
 import type { Change } from "./changes.ts";
 import type { PlannedMove } from "./planned-moves.ts";
 

@@ -1,7 +1,8 @@
 import type { BrokerEpoch, BrokerId, Incarnation, LeaderEpoch, PartitionEpoch, TopicId } from "#base/ids.ts";
 import type { BackupConflict, NothingToRestore, RestoreLoaded, RestoreUnpinned } from "#contract/backup-control.ts";
 import type { EventCause } from "#contract/cluster-events.ts";
-import type { AdminRequest, IsrProposal, PartitionName, Registration } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/admin-calls.ts";
+import type { IsrProposal, PartitionName, Registration } from "#contract/control.ts";
 import type { LogTail } from "#contract/log-tail.ts";
 import type { DamageReport } from "#contract/damage.ts";
 import type { AutomaticDemotion } from "#contract/demotion.ts";

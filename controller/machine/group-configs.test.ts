@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { controllerEpoch } from "#base/ids.ts";
-import type { ConfigChange } from "#contract/control.ts";
+import type { ConfigChange } from "#contract/admin-calls.ts";
 import type { GroupConfigRow } from "#contract/group-settings.ts";
 import { apply, rowsOf } from "./apply.ts";
 import { decide } from "./decide.ts";

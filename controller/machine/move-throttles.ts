@@ -1,4 +1,4 @@
-import type { AdminRequest } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/admin-calls.ts";
 import { LEADER_RATE_KEY } from "#contract/throttles.ts";
 import type { Change } from "./changes.ts";
 import { revised } from "./standing/revision.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { brokerId, topicId } from "#base/ids.ts";
-import type { NewTopic } from "#contract/control.ts";
+import type { NewTopic } from "#contract/admin-calls.ts";
 import { apply } from "./apply.ts";
 import { decide } from "./decide.ts";
 import type { Event } from "./events.ts";

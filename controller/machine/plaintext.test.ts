@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { controllerEpoch } from "#base/ids.ts";
-import type { AdminRequest } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/admin-calls.ts";
 import { apply } from "./apply.ts";
 import { decide } from "./decide.ts";
 import type { Event } from "./events.ts";

@@ -1,4 +1,4 @@
-import type { AdminRequest } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/admin-calls.ts";
 import type { State } from "./state.ts";
 
 export const INTER_BROKER_PROTOCOL_KEY = "security.inter.broker.protocol";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { controllerEpoch } from "#base/ids.ts";
 import type { AclFilter, AclRow } from "#contract/acls.ts";
-import type { AdminResponse } from "#contract/control.ts";
+import type { AdminResponse } from "#contract/admin-calls.ts";
 import type { ManagedUser } from "#contract/managed-user.ts";
 import { type QuotaChange, quotasOfUser, type QuotaValues } from "#contract/quotas.ts";
 import { currentQuotasOf } from "#contract/tenant-quotas.ts";

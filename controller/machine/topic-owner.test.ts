@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { topicId } from "#base/ids.ts";
-import type { AdminRequest } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/admin-calls.ts";
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
 import { apply } from "./apply.ts";
 import { decide } from "./decide.ts";

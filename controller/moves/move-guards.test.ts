@@ -1,7 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { brokerId } from "#base/ids.ts";
-import type { AdminResponse } from "#contract/control.ts";
+import type { AdminResponse } from "#contract/admin-calls.ts";
 import type { CopySpaceSample, LoadReport } from "#contract/load.ts";
 import { FakeBroker, TestCluster } from "../testing/cluster.ts";
 import { COPIES_MAX } from "./automatic-moves.ts";

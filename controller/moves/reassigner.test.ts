@@ -2,7 +2,7 @@ import { describe, expect, test } from "@jest/globals";
 import { brokerId, type Incarnation } from "#base/ids.ts";
 import { ABILITIES } from "#contract/abilities.ts";
 import { DEFAULT_BALANCING, DEFAULT_MOVE_OPTIONS } from "#contract/balancing.ts";
-import type { AdminResponse } from "#contract/control.ts";
+import type { AdminResponse } from "#contract/admin-calls.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { FakeBroker, TestCluster } from "../testing/cluster.ts";
 

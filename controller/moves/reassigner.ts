@@ -1,6 +1,7 @@
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { type BrokerId, partitionIndex, partitionKey } from "#base/ids.ts";
-import type { AdminRequest, PartitionName, Reassignment } from "#contract/control.ts";
+import type { AdminRequest, Reassignment } from "#contract/admin-calls.ts";
+import type { PartitionName } from "#contract/control.ts";
 import type { CopyProgress } from "#contract/copy-progress.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { moveThrottleOf, type ThrottleStatus } from "#contract/throttles.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
-import type { AdminResponse } from "#contract/control.ts";
+import type { AdminResponse } from "#contract/admin-calls.ts";
 import { describeThrottle, FOLLOWER_RATE_KEY, LEADER_RATE_KEY, type RateKey } from "#contract/throttles.ts";
 import { TestCluster } from "../testing/cluster.ts";
 

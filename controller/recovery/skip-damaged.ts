@@ -1,7 +1,8 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, type Offset, offset } from "#base/ids.ts";
 import { commonRanges, type OffsetRanges, withRange } from "#base/offset-ranges.ts";
-import type { AdminResponse, PartitionName } from "#contract/control.ts";
+import type { AdminResponse } from "#contract/admin-calls.ts";
+import type { PartitionName } from "#contract/control.ts";
 import { REPORTED_RANGES_MAX, type SkipDamaged, type SkipRequest } from "#contract/damage.ts";
 import { damageOf, hasFailed } from "#contract/partition-damage.ts";
 import { copyHolders, isDeclaredLost } from "#contract/replica-standing.ts";

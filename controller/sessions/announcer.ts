@@ -1,7 +1,8 @@
 import { type Clock, sleep } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import { isObject } from "#base/shape.ts";
-import { ANNOUNCE_PATH, type ControllerAnnouncement } from "#contract/control.ts";
+import type { ControllerAnnouncement } from "#contract/control.ts";
+import { ANNOUNCE_PATH } from "#contract/internal-routes.ts";
 import type { BrokerRow } from "#contract/rows.ts";
 import type { Network } from "#ports/network.ts";
 import type { FailureDetector } from "./failure-detector.ts";

@@ -1,10 +1,9 @@
 import type { Clock } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import {
   keptVersionOf,
-  type AdminRequest,
-  type AdminResponse,
   type Delta,
   type Refused,
   type Registration,

@@ -15,7 +15,8 @@ import {
 } from "#base/shape.ts";
 import { patternTypes } from "#contract/acls.ts";
 import { backupProgress, generation, lostRanges, pointRef, problem, restoreSource } from "#contract/backup-shapes.ts";
-import type { AdminRequest, ToController } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/admin-calls.ts";
+import type { ToController } from "#contract/control.ts";
 import type { MirrorRequest } from "#contract/mirror.ts";
 import { mirrorLagSummary } from "#contract/mirror-lag.ts";
 import { reportQuery } from "#contract/mirror-report-requests.ts";

@@ -5,17 +5,9 @@ import { silent } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
 import { FakeClock, settle } from "#base/testing/fake-clock.ts";
 import type { ClusterEvent } from "#contract/cluster-events.ts";
-import {
-  type AdminRequest,
-  type AdminResponse,
-  CONTROL_PATH,
-  type IsrProposal,
-  type KeptMetadata,
-  type Registered,
-  type Registration,
-  type ToBroker,
-  type ToController,
-} from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
+import type { IsrProposal, KeptMetadata, Registered, Registration, ToBroker, ToController } from "#contract/control.ts";
+import { CONTROL_PATH } from "#contract/internal-routes.ts";
 import type { HandOver } from "#contract/hand-over.ts";
 import { FEATURES, LOAD_FEATURE } from "#contract/features.ts";
 import { PieceJoiner } from "#contract/row-pieces.ts";

@@ -1,6 +1,6 @@
 import { brokerId } from "#base/ids.ts";
 import { ABILITIES } from "#contract/abilities.ts";
-import type { AdminResponse } from "#contract/control.ts";
+import type { AdminResponse } from "#contract/admin-calls.ts";
 import type { Demotion, DemotionRequest } from "#contract/demotion.ts";
 import type { WaitReport } from "#contract/wait-report.ts";
 import { FakeBroker, TestCluster } from "./cluster.ts";

@@ -1,4 +1,4 @@
-import type { AdminRequest } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/admin-calls.ts";
 import type { ControllerView } from "../../controller/view.ts";
 
 /** Partitions, users and ACLs of a cluster in the shared thread. The chart's `tidemark.neededMebibytes` has it too. */

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId, ControllerEpoch } from "#base/ids.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { ControllerCondition } from "#contract/controller-status.ts";
 import type { Address, ExchangeServer } from "#ports/network.ts";
 import type { SilentAddress } from "../../controller/sessions/failure-detector.ts";

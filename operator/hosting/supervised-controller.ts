@@ -2,7 +2,7 @@ import { tokensOf } from "#adapters/token-match.ts";
 import { type Clock, sleep, type Timer, within } from "#base/clock.ts";
 import type { BrokerId, ControllerEpoch } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { ControllerCondition } from "#contract/controller-status.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { Tokens } from "#ports/tokens.ts";

@@ -2,7 +2,7 @@ import { Worker } from "node:worker_threads";
 import { reasonOf } from "#adapters/process-end.ts";
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
-import { CONTROL_PATH } from "#contract/control.ts";
+import { CONTROL_PATH } from "#contract/internal-routes.ts";
 import type { ByteStream, Network } from "#ports/network.ts";
 import type { Credentials } from "../adapters/kubernetes/connection-pool.ts";
 import { prepareThread } from "../adapters/v8-settings.ts";

@@ -2,7 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
 import { TimeSlices } from "#base/time-slices.ts";
-import { CONTROL_PATH } from "#contract/control.ts";
+import { CONTROL_PATH } from "#contract/internal-routes.ts";
 import type { Address, Network } from "#ports/network.ts";
 import { HostedController, type StorePorts } from "./hosted-controller.ts";
 import { pacedRead } from "./paced-read.ts";

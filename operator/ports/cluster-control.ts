@@ -4,7 +4,7 @@ import type { BackupOptions } from "#contract/backup-options.ts";
 import type { MoveOptions } from "#contract/balancing.ts";
 import type { Tenancy } from "#contract/mirror.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { ControllerCondition } from "#contract/controller-status.ts";
 import type { ClusterUpdate, ClusterOverview, ClusterQuestions } from "./cluster-overview.ts";
 

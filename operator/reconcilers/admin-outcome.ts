@@ -1,4 +1,4 @@
-import type { AdminResponse, Outcome } from "#contract/control.ts";
+import type { AdminResponse, Outcome } from "#contract/admin-calls.ts";
 
 function outcomesOf(response: AdminResponse): readonly Outcome[] {
   switch (response.kind) {

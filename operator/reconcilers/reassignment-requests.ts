@@ -1,4 +1,4 @@
-import type { AdminRequest } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/admin-calls.ts";
 import type { ClusterControl } from "../ports/cluster-control.ts";
 import { type ClusterOverview, isVacated } from "../ports/cluster-overview.ts";
 import { problemOf } from "./admin-outcome.ts";

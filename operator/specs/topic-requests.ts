@@ -1,6 +1,6 @@
 // The requests that make a topic match its Topic. The operator and `tidemark up` both send them.
 import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
-import type { AdminRequest, ConfigChange } from "#contract/control.ts";
+import type { AdminRequest, ConfigChange } from "#contract/admin-calls.ts";
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
 import { configTexts } from "../resources/kafka-config.ts";
 import type { TopicSpec } from "../resources/topic.ts";

@@ -4,7 +4,8 @@ import { parse } from "yaml";
 import { EXCHANGE_PROTOCOL } from "#adapters/exchange-request.ts";
 import type { ConfigKey } from "#contract/config-key.ts";
 import { brokerConfigKeys, topicConfigKeys } from "#contract/config-keys.ts";
-import * as control from "#contract/control.ts";
+import { CONTRACT_VERSION } from "#contract/control.ts";
+import * as internalRoutes from "#contract/internal-routes.ts";
 import { RegistryErrorCode } from "#contract/registry.ts";
 import { handlers } from "../../broker/handlers/table.ts";
 import { openApiOf } from "../../broker/http/api/openapi.ts";
@@ -168,16 +169,16 @@ function makeSurface(): Surface {
 /** What processes of one cluster say to each other, and how they store it: every one of a roll has to be the same. */
 function processSurface(): Surface {
   const named = {
-    "contract between controller and brokers": control.CONTRACT_VERSION,
+    "contract between controller and brokers": CONTRACT_VERSION,
     "replication between brokers": REPLICATION_VERSION,
     "stored changes of the controller": CHANGES_VERSION,
     "upgrade to an exchange": EXCHANGE_PROTOCOL,
     ...Object.fromEntries(Object.entries(FrameKind).map(([name, kind]) => [`replication frame ${name}`, kind])),
-    "path of control": control.CONTROL_PATH,
-    "path of a controller's announcement": control.ANNOUNCE_PATH,
-    "path of the incarnation": control.INCARNATION_PATH,
-    "path of replication": control.REPLICATION_PATH,
-    "path of Kafka's protocol": control.KAFKA_PATH,
+    "path of control": internalRoutes.CONTROL_PATH,
+    "path of a controller's announcement": internalRoutes.ANNOUNCE_PATH,
+    "path of the incarnation": internalRoutes.INCARNATION_PATH,
+    "path of replication": internalRoutes.REPLICATION_PATH,
+    "path of Kafka's protocol": internalRoutes.KAFKA_PATH,
   };
   const facts = Object.entries(named).map(([name, value]) => [`between processes: ${name}`, String(value)]);
   return { facts: Object.fromEntries(facts) as Record<string, string>, demands: {} };

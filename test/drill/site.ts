@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
 import { type Logger, silent } from "#base/logging.ts";
 import { getOrCreate } from "#base/maps.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { ControllerStatus } from "#contract/controller-status.ts";
 import { podOptions } from "../../broker/process/pod-options.ts";
 import { statusReport } from "../../cli/status.ts";

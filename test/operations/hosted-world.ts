@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { ExchangeServer } from "#ports/network.ts";
 import { MemoryMetadata, MemoryStore } from "../../controller/testing/memory-store.ts";
 import type { ControllerHost } from "../../operator/hosting/controller-host.ts";

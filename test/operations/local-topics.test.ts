@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { expect, test } from "@jest/globals";
-import type { AdminRequest } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/admin-calls.ts";
 import { LocalTopics } from "../../cli/up/local-topics.ts";
 import { TestCluster } from "../../controller/testing/cluster.ts";
 import type { Topic } from "../../operator/resources/topic.ts";

@@ -10,14 +10,9 @@ import { encodeLine } from "#base/json-lines.ts";
 import { LineCutter } from "#base/line-cutter.ts";
 import { AdaptiveTimeout } from "#base/adaptive-timeout.ts";
 import { ABILITIES } from "#contract/abilities.ts";
-import {
-  type AdminRequest,
-  type AdminResponse,
-  CONTROL_PATH,
-  HEARTBEAT_INTERVAL_MS,
-  type Registration,
-  type ToController,
-} from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
+import { HEARTBEAT_INTERVAL_MS, type Registration, type ToController } from "#contract/control.ts";
+import { CONTROL_PATH } from "#contract/internal-routes.ts";
 import { inRowPieces } from "#contract/row-pieces.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";

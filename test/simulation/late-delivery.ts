@@ -1,4 +1,4 @@
-import { KAFKA_PATH } from "#contract/control.ts";
+import { KAFKA_PATH } from "#contract/internal-routes.ts";
 import { writeTxnMarkers } from "#protocol/apis/27-write-txn-markers.ts";
 import type { SimulatedCluster } from "./world/cluster.ts";
 import type { Connection } from "./world/network.ts";

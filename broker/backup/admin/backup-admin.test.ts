@@ -3,7 +3,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicId } from "#base/ids.ts";
 import type { PointRef } from "#contract/backup.ts";
 import type { RestoreTopic } from "#contract/backup-control.ts";
-import type { AdminResponse } from "#contract/control.ts";
+import type { AdminResponse } from "#contract/admin-calls.ts";
 import { restorePinName } from "#contract/restore.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { chunkOf, entryOf, runOf, WrittenBackup } from "../catalog/testing/written-backup.ts";

@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
 import type { BackupListing, PointReport, RemovalReport, RemovalRequest } from "#contract/backup-reports.ts";
-import type { Outcome } from "#contract/control.ts";
+import type { Outcome } from "#contract/admin-calls.ts";
 import { restorePinName } from "#contract/restore.ts";
 import { putMarker } from "../../remote/store/marked-store.ts";
 import type { ResolvedPoint } from "../catalog/resolve.ts";

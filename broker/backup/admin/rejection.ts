@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { Outcome } from "#contract/control.ts";
+import type { Outcome } from "#contract/admin-calls.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import { failureOf, isBackupError } from "../catalog/backup-error.ts";
 

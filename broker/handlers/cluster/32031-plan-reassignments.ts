@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { Outcome } from "#contract/control.ts";
+import type { Outcome } from "#contract/admin-calls.ts";
 import type { BrokerShare } from "#contract/move-preview.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { askController } from "../../context/controller-calls.ts";

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { PartitionIndex } from "#base/ids.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import { type ElectLeadersRequest, type ElectLeadersResponse, electLeaders } from "#protocol/apis/43-elect-leaders.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";

@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
 import { canAll, THROTTLES_MOVES } from "#contract/abilities.ts";
-import type { Outcome } from "#contract/control.ts";
+import type { Outcome } from "#contract/admin-calls.ts";
 import {
   type AlterPartitionReassignmentsRequest,
   type AlterPartitionReassignmentsResponse,

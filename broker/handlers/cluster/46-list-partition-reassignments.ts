@@ -1,4 +1,4 @@
-import type { Reassignment } from "#contract/control.ts";
+import type { Reassignment } from "#contract/admin-calls.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
 import {
   type ListPartitionReassignmentsRequest,

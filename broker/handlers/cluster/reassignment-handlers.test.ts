@@ -1,7 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
 import { ABILITIES } from "#contract/abilities.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import { idOf, TestBroker } from "../../testing/test-broker.ts";
 import { describeLogDirs } from "#protocol/apis/35-describe-log-dirs.ts";
 import { alterPartitionReassignments } from "#protocol/apis/45-alter-partition-reassignments.ts";

@@ -6,7 +6,7 @@ import {
   describeGroupConfig,
   describeTopicConfig,
 } from "#contract/config-description.ts";
-import type { Outcome } from "#contract/control.ts";
+import type { Outcome } from "#contract/admin-calls.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
 import {
   type DescribeConfigsRequest,

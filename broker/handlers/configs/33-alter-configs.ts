@@ -1,4 +1,4 @@
-import type { ConfigChange } from "#contract/control.ts";
+import type { ConfigChange } from "#contract/admin-calls.ts";
 import { type AlterConfigsRequest, alterConfigs } from "#protocol/apis/33-alter-configs.ts";
 import { alterConfigResources } from "./alter-config-resources.ts";
 import { handler } from "../handler.ts";

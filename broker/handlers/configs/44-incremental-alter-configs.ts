@@ -1,4 +1,4 @@
-import type { ConfigChange } from "#contract/control.ts";
+import type { ConfigChange } from "#contract/admin-calls.ts";
 import {
   type IncrementalAlterConfigsRequest,
   incrementalAlterConfigs,

@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { AdminRequest, Outcome } from "#contract/control.ts";
+import type { AdminRequest, Outcome } from "#contract/admin-calls.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
 import { configDenial, resourceKind, unknownResourceType } from "./config-resources.ts";
 import type { BrokerContext } from "../../context/context.ts";

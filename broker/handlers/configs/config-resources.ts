@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { Operation } from "#contract/acls.ts";
-import type { ConfigResource, Outcome } from "#contract/control.ts";
+import type { ConfigResource, Outcome } from "#contract/admin-calls.ts";
 import { resourceTypes } from "#protocol/resource-types.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { Call } from "../handler.ts";

@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { Outcome } from "#contract/control.ts";
+import type { Outcome } from "#contract/admin-calls.ts";
 import { type QuotaRow, type QuotaType, quotaTypes } from "#contract/quotas.ts";
 import { describeClientQuotas, type DescribeClientQuotasRequest } from "#protocol/apis/48-describe-client-quotas.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { aclKey, type AclRow } from "#contract/acls.ts";
-import type { Outcome } from "#contract/control.ts";
+import type { Outcome } from "#contract/admin-calls.ts";
 import { type CreateAclsRequest, type CreateAclsResponse, createAcls } from "#protocol/apis/30-create-acls.ts";
 import { rowOf, UNKNOWN_ENUM_VALUE } from "../../security/acl-wire.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";

@@ -1,6 +1,6 @@
 import { pbkdf2Sync } from "node:crypto";
 import { beforeEach, describe, expect, test } from "@jest/globals";
-import type { Outcome } from "#contract/control.ts";
+import type { Outcome } from "#contract/admin-calls.ts";
 import type { VerifierChange } from "#contract/users.ts";
 import { TestBroker } from "../../testing/test-broker.ts";
 import { describeUserScramCredentials } from "#protocol/apis/50-describe-user-scram-credentials.ts";

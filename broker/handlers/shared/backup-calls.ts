@@ -1,7 +1,7 @@
 import { within } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
-import type { Outcome } from "#contract/control.ts";
+import type { Outcome } from "#contract/admin-calls.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type DescribeBackupRequest, NO_TIME } from "#protocol/apis/32006-describe-backup.ts";
 

@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { Outcome } from "#contract/control.ts";
+import type { Outcome } from "#contract/admin-calls.ts";
 import { repeated } from "./repeated.ts";
 
 /** How the things that an administrative request names are decided: topics, or resources with configuration. */

@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import type { Operation } from "#contract/acls.ts";
-import type { Outcome } from "#contract/control.ts";
+import type { Outcome } from "#contract/admin-calls.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import type { Copy, SetAsideRecords } from "../../set-aside/set-aside-records.ts";
 import type { Call } from "../handler.ts";

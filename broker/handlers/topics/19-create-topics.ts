@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
 import { describeTopicConfig } from "#contract/config-description.ts";
-import type { AdminResponse, NewTopic, Outcome } from "#contract/control.ts";
+import type { AdminResponse, NewTopic, Outcome } from "#contract/admin-calls.ts";
 import { isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
 import { type CreateTopicsRequest, type CreateTopicsResponse, createTopics } from "#protocol/apis/19-create-topics.ts";

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
-import type { Outcome } from "#contract/control.ts";
+import type { Outcome } from "#contract/admin-calls.ts";
 import { type DeleteTopicsRequest, type DeleteTopicsResponse, deleteTopics } from "#protocol/apis/20-delete-topics.ts";
 import { isAllowedOnCluster } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";

@@ -1,5 +1,6 @@
 import { brokerId, controllerEpoch, type LeaderEpoch, type PartitionIndex, partitionKey } from "#base/ids.ts";
-import { HEARTBEAT_INTERVAL_MS, PEER_VIEW_PATH, REPLICATION_PATH } from "#contract/control.ts";
+import { HEARTBEAT_INTERVAL_MS } from "#contract/control.ts";
+import { PEER_VIEW_PATH, REPLICATION_PATH } from "#contract/internal-routes.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import type { Address, ByteStream } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";

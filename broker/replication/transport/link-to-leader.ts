@@ -7,7 +7,7 @@ import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
 import { AdaptiveTimeout } from "#base/adaptive-timeout.ts";
 import { isInSlab, type SlabPool } from "#base/slab-pool.ts";
-import { REPLICATION_PATH } from "#contract/control.ts";
+import { REPLICATION_PATH } from "#contract/internal-routes.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import { type CopySpace, PAUSED_COPY_RETRY_MS } from "../follower/copy-space.ts";
 import type { Following } from "../follower/following.ts";

@@ -2,7 +2,8 @@ import { type BrokerId, brokerId, controllerEpoch, type LeaderEpoch, type Partit
 import { encodeLine, LineDecoder } from "#base/json-lines.ts";
 import type { Logger } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
-import { CONTROL_PATH, type ToBroker, type ToController } from "#contract/control.ts";
+import type { ToBroker, ToController } from "#contract/control.ts";
+import { CONTROL_PATH } from "#contract/internal-routes.ts";
 import type { RestoreRow } from "#contract/restore.ts";
 import type { BrokerRow, DeletionRow, MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { TopicTiering } from "#contract/tiering.ts";

@@ -1,7 +1,7 @@
 // A controller that only knows who registered and which topics were asked for: enough to watch over processes.
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
-import type { AdminRequest } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/admin-calls.ts";
 
 const options = JSON.parse(readFileSync(process.argv[2] ?? "", "utf8")) as {
   clusterId: string;

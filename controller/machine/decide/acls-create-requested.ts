@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { aclKey, aclProblem, type AclRow } from "#contract/acls.ts";
-import type { Outcome } from "#contract/control.ts";
+import type { Outcome } from "#contract/admin-calls.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import type { State } from "../state.ts";

@@ -2,7 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { brokerId } from "#base/ids.ts";
 import { changeConfig, changeGroupConfig } from "#contract/change-config.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
-import type { AdminRequest, AdminResponse, Outcome } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse, Outcome } from "#contract/admin-calls.ts";
 import type { GroupConfigRow } from "#contract/group-settings.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { MIN_ISR_KEY } from "#contract/size-defaults.ts";

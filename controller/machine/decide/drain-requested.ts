@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId } from "#base/ids.ts";
-import type { AdminResponse } from "#contract/control.ts";
+import type { AdminResponse } from "#contract/admin-calls.ts";
 import { isSameReplacement } from "#contract/drain.ts";
 import { isRemoved } from "#contract/replica-standing.ts";
 import { type Decision, decided } from "../decision.ts";

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId } from "#base/ids.ts";
-import type { Outcome } from "#contract/control.ts";
+import type { Outcome } from "#contract/admin-calls.ts";
 import { INTACT } from "#contract/partition-damage.ts";
 import { isDeclaredLost, mayHaveCopy } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";

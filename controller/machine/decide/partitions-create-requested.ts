@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId } from "#base/ids.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import { isCoordinatorTopic, keptTopicProblem } from "#contract/internal-topics.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { applyAll, draftOf } from "../apply.ts";

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId } from "#base/ids.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import { isSameList } from "#contract/packed-partitions.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { moveThrottleOf } from "#contract/throttles.ts";

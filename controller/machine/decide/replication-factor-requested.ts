@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { AdminResponse } from "#contract/control.ts";
+import type { AdminResponse } from "#contract/admin-calls.ts";
 import type { PlacementBlock } from "#planner/model.ts";
 import { forgetCap, insteadOfRaise, raisedCap } from "../backup/capped-replication.ts";
 import { type Decision, decided } from "../decision.ts";

@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
 import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
-import type { AdminResponse, NewTopic } from "#contract/control.ts";
+import type { AdminResponse, NewTopic } from "#contract/admin-calls.ts";
 import {
   isCoordinatorTopic,
   isReservedTopic,

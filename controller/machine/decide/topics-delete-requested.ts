@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
-import type { AdminResponse } from "#contract/control.ts";
+import type { AdminResponse } from "#contract/admin-calls.ts";
 import { isCoordinatorTopic, isUserTopic, keptTopicProblem } from "#contract/internal-topics.ts";
 import { brokersWithCopies } from "#contract/replica-standing.ts";
 import type { DeletionRow, TopicRow } from "#contract/rows.ts";

@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { AdminResponse } from "#contract/control.ts";
+import type { AdminResponse } from "#contract/admin-calls.ts";
 import { isSameOwner } from "#contract/resource-owner.ts";
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
 import { applyAll, draftOf } from "../apply.ts";

@@ -1,6 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicId } from "#base/ids.ts";
-import type { AdminResponse, PartitionName } from "#contract/control.ts";
+import type { AdminResponse } from "#contract/admin-calls.ts";
+import type { PartitionName } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { circumstancesOf } from "../circumstances.ts";

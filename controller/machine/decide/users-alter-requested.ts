@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { Outcome } from "#contract/control.ts";
+import type { Outcome } from "#contract/admin-calls.ts";
 import { type UserRow, type Verifier, type VerifierChange, verifierProblem } from "#contract/users.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";

@@ -1,4 +1,4 @@
-import type { AdminRequest } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/admin-calls.ts";
 import type { Network } from "#ports/network.ts";
 import { ControllerHost, type ControllerHostOptions, type HostPorts } from "../controller-host.ts";
 import type { RunSetup } from "../controller-run.ts";

@@ -1,7 +1,7 @@
 import { parseJson } from "#base/shape.ts";
 import { canonicalBrokerConfig, validateClusterConfig, validateStaticConfig } from "#contract/config-validation.ts";
 import { effectiveBrokerConfig, NO_BROKER_CONFIG } from "#contract/config-values.ts";
-import type { ConfigChange } from "#contract/control.ts";
+import type { ConfigChange } from "#contract/admin-calls.ts";
 import { withoutIgnoredKeys } from "#contract/ignored-keys.ts";
 import type { ClusterOverview } from "../../ports/cluster-overview.ts";
 import type { KubernetesObject } from "../../ports/kubernetes.ts";

@@ -10,7 +10,7 @@ import {
   topicId,
 } from "#base/ids.ts";
 import { changeConfig } from "#contract/change-config.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { BrokerStatus, ControllerCondition, ControllerStatus } from "#contract/controller-status.ts";
 import { changeOfUser, removalOfUser } from "#contract/managed-user.ts";
 import { NO_REPORT } from "#contract/mirror-report.ts";

@@ -1,4 +1,4 @@
-import type { AdminRequest } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/admin-calls.ts";
 import { isSameOwner } from "#contract/resource-owner.ts";
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
 import type { ClusterControl } from "../../ports/cluster-control.ts";

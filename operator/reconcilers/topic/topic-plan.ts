@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import type { AdminRequest } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/admin-calls.ts";
 import { isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
 import { isSameOwner } from "#contract/resource-owner.ts";
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";

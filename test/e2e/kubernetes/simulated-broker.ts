@@ -1,5 +1,6 @@
 import { LineDecoder, encodeLine } from "#base/json-lines.ts";
-import { CONTROL_PATH, type Registered, type Registration } from "#contract/control.ts";
+import type { Registered, Registration } from "#contract/control.ts";
+import { CONTROL_PATH } from "#contract/internal-routes.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import type { Controller } from "../../../controller/controller.ts";

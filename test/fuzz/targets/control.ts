@@ -1,5 +1,6 @@
 import { encodeLine, LineDecoder } from "#base/json-lines.ts";
-import type { AdminRequest, AdminResponse, ToBroker, ToController } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
+import type { ToBroker, ToController } from "#contract/control.ts";
 import { inRowPieces, PieceJoiner } from "#contract/row-pieces.ts";
 import { parseAnnouncement, parseRedirect, parseToBroker } from "../../../broker/control/parse.ts";
 import { registrationOf } from "../../../controller/machine/testing/registration.ts";

@@ -1,4 +1,4 @@
-import { KAFKA_PATH } from "#contract/control.ts";
+import { KAFKA_PATH } from "#contract/internal-routes.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import { StoredBackup } from "../../../broker/backup/catalog/stored-backup.ts";

@@ -1,4 +1,4 @@
-import type { AdminRequest } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/admin-calls.ts";
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import type { MoveRequest } from "../../reassignment-requests.ts";

@@ -1,5 +1,5 @@
 import type { V1Service } from "@kubernetes/client-node";
-import type { ConfigChange } from "#contract/control.ts";
+import type { ConfigChange } from "#contract/admin-calls.ts";
 import { fieldsOf, type KubernetesObject } from "../../../ports/kubernetes.ts";
 import { hasPeers } from "../../../resources/network-peers.ts";
 import { httpApiPortOf, listenersOf } from "../../../specs/broker-json.ts";

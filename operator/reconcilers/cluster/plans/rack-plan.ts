@@ -1,4 +1,4 @@
-import type { AdminRequest, BrokerRack } from "#contract/control.ts";
+import type { AdminRequest, BrokerRack } from "#contract/admin-calls.ts";
 import type { BrokerSpread, ClusterOverview } from "../../../ports/cluster-overview.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { conditionOf, type ConditionState, condition } from "../../conditions.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
-import type { AdminRequest } from "#contract/control.ts";
+import type { AdminRequest } from "#contract/admin-calls.ts";
 import { isPasswordOf, passwordChanges } from "#contract/verifier.ts";
 import type { ClusterSpec } from "../../../resources/cluster.ts";
 import { World } from "../../testing/world.ts";

@@ -1,6 +1,6 @@
 import { connect } from "node:net";
 import { NetworkingV1Api, type V1Pod } from "@kubernetes/client-node";
-import { ANNOUNCE_PATH, CONTROL_PATH, REPLICATION_PATH } from "#contract/control.ts";
+import { ANNOUNCE_PATH, CONTROL_PATH, REPLICATION_PATH } from "#contract/internal-routes.ts";
 import type { Context } from "../context.ts";
 import { isIngressAllowed, type PolicyPod } from "../network-policy.ts";
 
