@@ -11,7 +11,7 @@ SEEDS ?= 1
 # For programs that choose a random seed unless SEED is set.
 GIVEN_SEED := $(if $(filter file,$(origin SEED)),,--seed $(SEED))
 IMAGE ?= docker.io/local/tidemark:$(shell sed -n 's/^  "version": "\(.*\)",/\1/p' package.json)$(IMAGE_SUFFIX)
-FROM ?= $(shell $(NODE) -p 'require("./test/compat/releases.ts").NEWEST_RELEASE')
+FROM ?= $(shell $(NODE) -p 'require("./test/harness/releases.ts").NEWEST_RELEASE')
 OUT ?= .cache/tidemark-image$(IMAGE_SUFFIX).tar
 IMAGE_FLAGS = --arch "$(ARCH)" --builder "$(BUILDER)" --base "$(BASE_IMAGE)"
 # These targets and the processes that they start use the compile cache that `make setup` fills. Benchmarks and checks

@@ -7,20 +7,21 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { Kafka, logLevel } from "kafkajs";
-import { javaArguments, kafkaJars, root, run } from "../bench/systems/jars.ts";
-import { bootstrapOf } from "../bench/workloads/load.ts";
-import { recordsIn } from "../bench/protocol/log-ends.ts";
+import { root } from "./harness/root.ts";
+import { javaArguments, kafkaJars, run } from "./harness/systems/jars.ts";
+import { recordsIn } from "./harness/protocol/log-ends.ts";
 import {
   anyOf,
+  bootstrapOf,
   killStartedAtExit,
   makeTopic,
   type Running,
   type RunningBroker,
   signal,
   until,
-} from "../bench/systems/system.ts";
-import { tidemarkSystem } from "../bench/systems/tidemark-system.ts";
-import { SMALL_JVM } from "./conformance/installers.ts";
+} from "./harness/systems/system.ts";
+import { tidemarkSystem } from "./harness/systems/tidemark-system.ts";
+import { SMALL_JVM } from "./harness/clients/installers.ts";
 
 const topic = "dumped";
 /** Of few keys, so that compaction leaves little of it. */

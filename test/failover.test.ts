@@ -1,7 +1,7 @@
 /* The one test of `make test` that starts a real cluster. The others are integration tests, in test/e2e/. */
 import { afterAll, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
-import { byKey, LiveSite, linesOf } from "./e2e/live-site.ts";
+import { byKey, LiveSite, linesOf } from "./harness/live-site.ts";
 
 const site = new LiveSite();
 

@@ -168,6 +168,15 @@ describe("the checks find injected violations", () => {
     expect(checks.importBreaks(file("common/base/x.ts", forms))).toHaveLength(3);
   });
 
+  test("imports between suites and benchmarks, unless they go through the harness", () => {
+    expect(importBreaks("test/chaos/a.test.ts", "../soak/b.ts")[0]).toContain("move shared code into test/harness");
+    expect(importBreaks("test/chaos/a.test.ts", "../../bench/b.ts")).toHaveLength(1);
+    expect(importBreaks("test/harness/a.ts", "../soak/b.ts")).toHaveLength(1);
+    expect(importBreaks("bench/a.ts", "../test/soak/b.ts")).toHaveLength(1);
+    expect(importBreaks("test/chaos/a.ts", "../harness/b.ts")).toEqual([]);
+    expect(importBreaks("bench/a.ts", "../test/harness/b.ts")).toEqual([]);
+  });
+
   test("no import where only a comment or nothing speaks of one", () => {
     expect(
       checks.importBreaks(file("common/base/x.ts", '// from "../wire/a.ts"\n/* import "../wire/b.ts" */\n')),
@@ -263,7 +272,7 @@ describe("the checks find injected violations", () => {
       "docs/x.md:1 names gone.ts, which is not there",
     ]);
     const source =
-      'import "./broker/a.ts";\n// See docs/gone.md, docs/http.md.\n/** In broker/log/ and `broker/wire/`. */\n';
+      'import "./tidy/a.ts";\n// See docs/gone.md, docs/http.md.\n/** In broker/log/ and `broker/wire/`. */\n';
     expect(pathBreaks("common/base/x.ts", source)).toEqual([
       "common/base/x.ts:2 names docs/gone.md, which is not there",
       "common/base/x.ts:3 names broker/log/, which is not there",

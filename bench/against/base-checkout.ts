@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { releasedCheckout } from "#testing/checkout.ts";
-import { root } from "../systems/jars.ts";
+import { root } from "../../test/harness/root.ts";
 
 /** A checkout of `revision`. If this clone lacks the revision, prints `usage` and exits. */
 export function baseCheckout(revision: string | undefined, { usage }: { usage: string }): string {

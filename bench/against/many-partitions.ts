@@ -6,13 +6,13 @@ import { existsSync, rmSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { CLEAN_STOP_NAME } from "../../broker/storage/directory/decide/judgement.ts";
+import { root } from "../../test/harness/root.ts";
 import { say } from "../figures/context.ts";
-import { cpuSeconds, nowMs, residentBytes, sleep } from "../measurement/machine.ts";
+import { cpuSeconds, nowMs, residentBytes, sleep } from "../../test/harness/measurement/machine.ts";
 import { holdMemory } from "../measurement/memory.ts";
-import { writeToEach } from "../protocol/every-partition.ts";
-import { root } from "../systems/jars.ts";
-import { end, killStartedAtExit, makeTopic, type Running } from "../systems/system.ts";
-import { tidemarkOf } from "../systems/tidemark-system.ts";
+import { writeToEach } from "../../test/harness/protocol/every-partition.ts";
+import { end, killStartedAtExit, makeTopic, type Running } from "../../test/harness/systems/system.ts";
+import { tidemarkOf } from "../../test/harness/systems/tidemark-system.ts";
 import { baseCheckout } from "./base-checkout.ts";
 
 const { values, positionals } = parseArgs({

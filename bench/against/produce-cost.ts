@@ -7,15 +7,15 @@
 import { rmSync } from "node:fs";
 import path from "node:path";
 import { Argument, Command } from "commander";
+import { root } from "../../test/harness/root.ts";
 import { ClusterPair, type Costs } from "../cost/cluster-pair.ts";
 import { type LoadName, LOADS } from "../cost/loads.ts";
 import { say } from "../figures/context.ts";
-import { withStableLeaders } from "../measurement/leader-change.ts";
-import { keepToOneCpu } from "../measurement/machine.ts";
+import { withStableLeaders } from "../../test/harness/measurement/leader-change.ts";
+import { keepToOneCpu } from "../../test/harness/measurement/machine.ts";
 import { holdMemory } from "../measurement/memory.ts";
-import { meanRatio, summarise } from "../measurement/statistics.ts";
-import { root } from "../systems/jars.ts";
-import { killStartedAtExit } from "../systems/system.ts";
+import { meanRatio, summarise } from "../../test/harness/measurement/statistics.ts";
+import { killStartedAtExit } from "../../test/harness/systems/system.ts";
 import { positive } from "../tiering/run-parts.ts";
 import { baseCheckout } from "./base-checkout.ts";
 

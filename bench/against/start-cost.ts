@@ -4,13 +4,13 @@
  */
 import { rmSync } from "node:fs";
 import path from "node:path";
-import { untilEachEnds, writeToEach } from "../protocol/every-partition.ts";
+import { untilEachEnds, writeToEach } from "../../test/harness/protocol/every-partition.ts";
+import { root } from "../../test/harness/root.ts";
 import { say } from "../figures/context.ts";
-import { root } from "../systems/jars.ts";
-import { nowMs } from "../measurement/machine.ts";
-import { summarise } from "../measurement/statistics.ts";
-import { end, killStartedAtExit, makeTopic, type Running } from "../systems/system.ts";
-import { tidemarkOf } from "../systems/tidemark-system.ts";
+import { nowMs } from "../../test/harness/measurement/machine.ts";
+import { summarise } from "../../test/harness/measurement/statistics.ts";
+import { end, killStartedAtExit, makeTopic, type Running } from "../../test/harness/systems/system.ts";
+import { tidemarkOf } from "../../test/harness/systems/tidemark-system.ts";
 import { baseCheckout } from "./base-checkout.ts";
 
 const TOPICS = Array.from({ length: 10 }, (_, index) => `topic-${index}`);

@@ -1,5 +1,5 @@
-import { sleep } from "../measurement/machine.ts";
-import { type Running, until } from "../systems/system.ts";
+import { sleep } from "../../test/harness/measurement/machine.ts";
+import { type Running, until } from "../../test/harness/systems/system.ts";
 import { clusterMetricOf, metricOf, type Sizes as TieringSizes } from "../tiering/bench.ts";
 
 export type Sizes = Pick<TieringSizes, "rounds" | "windowMs" | "historyBytes">;

@@ -1,6 +1,6 @@
 import { say } from "../figures/context.ts";
-import { nowMs } from "../measurement/machine.ts";
-import { percentile } from "../measurement/statistics.ts";
+import { nowMs } from "../../test/harness/measurement/machine.ts";
+import { percentile } from "../../test/harness/measurement/statistics.ts";
 import { digits } from "../report/report.ts";
 import { report, STORE_DELAY_MS, withBothClusters, withStore } from "../tiering/bench.ts";
 import { Commits } from "../workloads/transaction-commits.ts";

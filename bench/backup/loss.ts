@@ -1,9 +1,9 @@
 import { say } from "../figures/context.ts";
-import { nowMs, sleep } from "../measurement/machine.ts";
-import { leadersOf, recordsIn } from "../protocol/log-ends.ts";
-import { recordBatch } from "../protocol/requests.ts";
+import { nowMs, sleep } from "../../test/harness/measurement/machine.ts";
+import { leadersOf, recordsIn } from "../../test/harness/protocol/log-ends.ts";
+import { recordBatch } from "../../test/harness/protocol/requests.ts";
 import { digits } from "../report/report.ts";
-import { makeTopic, produceSurely, type Running, signal, withConnection } from "../systems/system.ts";
+import { makeTopic, produceSurely, type Running, signal, withConnection } from "../../test/harness/systems/system.ts";
 import { report, STORE_DELAY_MS, withCluster, withStore } from "../tiering/bench.ts";
 import { BATCH_RECORDS, RECORD_BYTES } from "../tiering/history.ts";
 import { ageSecondsOf, type Sizes } from "./backed-up.ts";

@@ -3,7 +3,7 @@
  * Measures backup and restore. bench/README.md describes the method.
  */
 import { commandOf, type Parts, positive, runParts } from "../tiering/run-parts.ts";
-import { requiredJars } from "../systems/jars.ts";
+import { requiredJars } from "../../test/harness/systems/jars.ts";
 import { javaClient } from "../workloads/client.ts";
 import type { Sizes } from "./backed-up.ts";
 import { measureCommits } from "./commits.ts";

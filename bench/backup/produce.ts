@@ -1,9 +1,9 @@
 import { say } from "../figures/context.ts";
-import { cpuSeconds } from "../measurement/machine.ts";
-import { writeToEach } from "../protocol/every-partition.ts";
-import { recordsIn } from "../protocol/log-ends.ts";
+import { cpuSeconds } from "../../test/harness/measurement/machine.ts";
+import { writeToEach } from "../../test/harness/protocol/every-partition.ts";
+import { recordsIn } from "../../test/harness/protocol/log-ends.ts";
 import { digits } from "../report/report.ts";
-import { makeTopic, type Running } from "../systems/system.ts";
+import { makeTopic, type Running } from "../../test/harness/systems/system.ts";
 import { report, withBothClusters, withStore } from "../tiering/bench.ts";
 import { RECORD_BYTES } from "../tiering/history.ts";
 import { LARGE_BATCHES } from "../tiering/produce.ts";

@@ -1,9 +1,10 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import path from "node:path";
-import type { Connection } from "../protocol/connection.ts";
-import { root, run } from "../systems/jars.ts";
-import { endsWithBench, withConnection } from "../systems/system.ts";
+import type { Connection } from "../../test/harness/protocol/connection.ts";
+import { root } from "../../test/harness/root.ts";
+import { run } from "../../test/harness/systems/jars.ts";
+import { endsWithBench, withConnection } from "../../test/harness/systems/system.ts";
 
 const DIRECTORY = path.join(root, ".cache", "bench");
 

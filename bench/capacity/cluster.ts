@@ -1,5 +1,5 @@
-import { deleteTopic } from "../protocol/requests.ts";
-import { end, makeTopic, type Running, withConnection } from "../systems/system.ts";
+import { deleteTopic } from "../../test/harness/protocol/requests.ts";
+import { end, makeTopic, type Running, withConnection } from "../../test/harness/systems/system.ts";
 import { Driver, PARTITIONS } from "./driver.ts";
 import { type ClientName, driverProgram } from "./driver-build.ts";
 import type { SystemName } from "./result.ts";

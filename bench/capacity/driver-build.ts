@@ -2,7 +2,8 @@
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
 import path from "node:path";
-import { root, run } from "../systems/jars.ts";
+import { root } from "../../test/harness/root.ts";
+import { run } from "../../test/harness/systems/jars.ts";
 
 export const CLIENTS = ["franz-go", "librdkafka"] as const;
 export type ClientName = (typeof CLIENTS)[number];

@@ -7,8 +7,7 @@
  * record's microseconds from its due time until its arrival. A duplicate makes the driver exit.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
-import { endsWithBench, type Running } from "../systems/system.ts";
-import { bootstrapOf } from "../workloads/load.ts";
+import { bootstrapOf, endsWithBench, type Running } from "../../test/harness/systems/system.ts";
 
 export const PARTITIONS = 200;
 const INTEGER_BYTES = 4;

@@ -1,15 +1,16 @@
 /* node bench/main.ts capacity: what one core carries, and at what latency. See bench/README.md. */
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { root } from "../../test/harness/root.ts";
 import { baseCheckout } from "../against/base-checkout.ts";
 import { messagesOf, say } from "../figures/context.ts";
 import { requireDiskSpace } from "../measurement/disk-space.ts";
 import { holdMemory } from "../measurement/memory.ts";
 import { describeSetup, today } from "../report/document.ts";
-import { requiredJars, root } from "../systems/jars.ts";
-import { kafkaSystem } from "../systems/kafka-system.ts";
-import { killStartedAtExit, type System } from "../systems/system.ts";
-import { tidemarkOf } from "../systems/tidemark-system.ts";
+import { requiredJars } from "../../test/harness/systems/jars.ts";
+import { kafkaSystem } from "../../test/harness/systems/kafka-system.ts";
+import { killStartedAtExit, type System } from "../../test/harness/systems/system.ts";
+import { tidemarkOf } from "../../test/harness/systems/tidemark-system.ts";
 import { CLIENTS, driverProgram, versionOf } from "./driver-build.ts";
 import { type Options, parseOptions } from "./options.ts";
 import { publish, publishedPart, RESULT_FILE } from "./publish.ts";

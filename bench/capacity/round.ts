@@ -1,7 +1,8 @@
 /* Measures one round on pinned CPUs. */
-import { cpuSeconds, nowMs, sleep } from "../measurement/machine.ts";
+import { cpuSeconds, nowMs, sleep } from "../../test/harness/measurement/machine.ts";
+import { root } from "../../test/harness/root.ts";
 import { digits } from "../report/report.ts";
-import { root, run } from "../systems/jars.ts";
+import { run } from "../../test/harness/systems/jars.ts";
 import type { Cluster } from "./cluster.ts";
 import { type Cpus, foreignSeconds, jitSeconds, pin, timesOfCpu } from "./cpus.ts";
 import { type Delivery, deliveryOf, type Load } from "./delivery.ts";

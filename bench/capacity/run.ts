@@ -2,7 +2,7 @@
 import path from "node:path";
 import { say } from "../figures/context.ts";
 import { promptDeletion } from "../figures/topics.ts";
-import type { StartOptions, System } from "../systems/system.ts";
+import type { StartOptions, System } from "../../test/harness/systems/system.ts";
 import { Cluster } from "./cluster.ts";
 import { chooseCpus, pin } from "./cpus.ts";
 import type { ClientName } from "./driver-build.ts";

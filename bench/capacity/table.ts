@@ -1,5 +1,5 @@
 /* The figures of a result. */
-import { summarise } from "../measurement/statistics.ts";
+import { summarise } from "../../test/harness/measurement/statistics.ts";
 import { digits, markdownOf } from "../report/report.ts";
 import { describeSize, latencyRounds, type Result, type Round, SYSTEMS } from "./result.ts";
 import { exceedsCapacity, type HighestRate, highestRateOf } from "./search.ts";

@@ -1,6 +1,6 @@
 /* Warms up all clusters at the same time, on all CPUs. */
 import { say } from "../figures/context.ts";
-import { cpuSeconds, nowMs } from "../measurement/machine.ts";
+import { cpuSeconds, nowMs } from "../../test/harness/measurement/machine.ts";
 import { digits } from "../report/report.ts";
 import type { Cluster } from "./cluster.ts";
 import { jitSeconds } from "./cpus.ts";

@@ -1,9 +1,9 @@
 import path from "node:path";
+import { root } from "../../test/harness/root.ts";
 import { say } from "../figures/context.ts";
-import { summarise } from "../measurement/statistics.ts";
-import { root } from "../systems/jars.ts";
-import type { Running, StartOptions } from "../systems/system.ts";
-import { tidemarkSystem } from "../systems/tidemark-system.ts";
+import { summarise } from "../../test/harness/measurement/statistics.ts";
+import type { Running, StartOptions } from "../../test/harness/systems/system.ts";
+import { tidemarkSystem } from "../../test/harness/systems/tidemark-system.ts";
 
 export const DIRECTORY = path.join(root, ".cache", "bench", "console");
 

@@ -2,8 +2,8 @@ import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import { type EventOf, type InputOf, type OutputOf, SESSION_HEADER, type StreamLine } from "../../console/api/api.ts";
-import { packagedCommand } from "../systems/packaged.ts";
-import { end, endsWithBench, type Running } from "../systems/system.ts";
+import { packagedCommand } from "../../test/harness/systems/packaged.ts";
+import { end, endsWithBench, type Running } from "../../test/harness/systems/system.ts";
 import { DIRECTORY } from "./bench.ts";
 
 const JSON_TYPE = { "content-type": "application/json" };

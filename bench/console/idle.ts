@@ -1,5 +1,5 @@
-import { residentBytes, sleep } from "../measurement/machine.ts";
-import type { Running } from "../systems/system.ts";
+import { residentBytes, sleep } from "../../test/harness/measurement/machine.ts";
+import type { Running } from "../../test/harness/systems/system.ts";
 import { report, type Size, startCluster } from "./bench.ts";
 import { startConsole } from "./console-process.ts";
 import { launchBrowser, TimedPage } from "./timed-page.ts";

@@ -4,8 +4,8 @@
  */
 import { rmSync } from "node:fs";
 import { say } from "../figures/context.ts";
-import { describeMachine } from "../measurement/machine.ts";
-import { killStartedAtExit } from "../systems/system.ts";
+import { describeMachine } from "../../test/harness/measurement/machine.ts";
+import { killStartedAtExit } from "../../test/harness/systems/system.ts";
 import { DIRECTORY, FULL, type Size, SMOKE } from "./bench.ts";
 import { measureIdle } from "./idle.ts";
 import { measureLargeCluster } from "./large-cluster.ts";

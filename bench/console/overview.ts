@@ -1,9 +1,9 @@
 import { readdirSync } from "node:fs";
 import path from "node:path";
-import { sleep } from "../measurement/machine.ts";
-import { leadersOf } from "../protocol/log-ends.ts";
-import { packagedCommand } from "../systems/packaged.ts";
-import { makeTopic, signal } from "../systems/system.ts";
+import { sleep } from "../../test/harness/measurement/machine.ts";
+import { leadersOf } from "../../test/harness/protocol/log-ends.ts";
+import { packagedCommand } from "../../test/harness/systems/packaged.ts";
+import { makeTopic, signal } from "../../test/harness/systems/system.ts";
 import { report, type Size, startCluster } from "./bench.ts";
 import { startConsole } from "./console-process.ts";
 import { launchBrowser, TimedPage } from "./timed-page.ts";

@@ -1,9 +1,9 @@
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import type { RecordFilter } from "../../console/api/records.ts";
-import { cpuSeconds, nowMs, sleep } from "../measurement/machine.ts";
-import { leadersOf } from "../protocol/log-ends.ts";
-import { recordBatch } from "../protocol/requests.ts";
-import { makeTopic, produceSurely, type Running, withConnection } from "../systems/system.ts";
+import { cpuSeconds, nowMs, sleep } from "../../test/harness/measurement/machine.ts";
+import { leadersOf } from "../../test/harness/protocol/log-ends.ts";
+import { recordBatch } from "../../test/harness/protocol/requests.ts";
+import { makeTopic, produceSurely, type Running, withConnection } from "../../test/harness/systems/system.ts";
 import { p99Of, SteadyProducer } from "../workloads/steady-batches.ts";
 import { report, type Size, startCluster } from "./bench.ts";
 import { ApiSession, startConsole } from "./console-process.ts";

@@ -1,5 +1,5 @@
 import { type Browser, chromium, type Page } from "playwright-core";
-import { chromiumPath } from "../systems/chromium.ts";
+import { chromiumPath } from "../../test/harness/chromium.ts";
 
 /** Runs in the page before its own scripts. A message that is posted during a frame arrives after it is painted. */
 const PROBES = `

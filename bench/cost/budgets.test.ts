@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { globSync, readFileSync } from "node:fs";
-import { root } from "../systems/jars.ts";
+import { root } from "../../test/harness/root.ts";
 import { budgetsOf, overBudget } from "./budgets.ts";
 import { COUNTED_FUNCTIONS, countTrace } from "./counts.ts";
 

@@ -1,4 +1,4 @@
-import { summarise } from "../measurement/statistics.ts";
+import { summarise } from "../../test/harness/measurement/statistics.ts";
 import type { Role, RunCounts } from "./counted-run.ts";
 import { type CountName, COUNTS } from "./counts.ts";
 import type { LoadName } from "./loads.ts";

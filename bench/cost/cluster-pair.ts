@@ -1,9 +1,9 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { ThreadClock } from "../measurement/machine.ts";
-import { summarise } from "../measurement/statistics.ts";
-import { canBePackaged } from "../systems/packaged.ts";
-import { tidemarkOf } from "../systems/tidemark-system.ts";
+import { ThreadClock } from "../../test/harness/measurement/machine.ts";
+import { summarise } from "../../test/harness/measurement/statistics.ts";
+import { canBePackaged } from "../../test/harness/systems/packaged.ts";
+import { tidemarkOf } from "../../test/harness/systems/tidemark-system.ts";
 import type { CostLoad, Driver } from "./loads.ts";
 
 const SIDES = ["base", "here"] as const;

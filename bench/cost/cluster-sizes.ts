@@ -4,13 +4,13 @@ import { once } from "node:events";
 import path from "node:path";
 import { promisify } from "node:util";
 import { Command } from "commander";
+import { root } from "../../test/harness/root.ts";
 import { Driver, PARTITIONS } from "../capacity/driver.ts";
 import { driverProgram } from "../capacity/driver-build.ts";
-import { describeMachine, nowMs, sleep, ThreadClock, wakeUpsOf } from "../measurement/machine.ts";
+import { describeMachine, nowMs, sleep, ThreadClock, wakeUpsOf } from "../../test/harness/measurement/machine.ts";
 import { digits, markdownOf } from "../report/report.ts";
-import { root } from "../systems/jars.ts";
-import { killStartedAtExit, makeTopic, type Running } from "../systems/system.ts";
-import { packagedTidemark } from "../systems/tidemark-system.ts";
+import { killStartedAtExit, makeTopic, type Running } from "../../test/harness/systems/system.ts";
+import { packagedTidemark } from "../../test/harness/systems/tidemark-system.ts";
 import { clusterMetricOf } from "../tiering/bench.ts";
 import { countFunctionCalls, countingEnvironment, sumOf } from "./counts.ts";
 

@@ -1,11 +1,11 @@
 /* One run of the counts: a cluster and the C baseline, each warm and with one request in flight. */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { root } from "../../test/harness/root.ts";
 import { compiled, compiledFloor, withFloor } from "../baselines/floor.ts";
-import { leadersOf } from "../protocol/log-ends.ts";
-import { root } from "../systems/jars.ts";
-import type { Running } from "../systems/system.ts";
-import { tidemarkSystem } from "../systems/tidemark-system.ts";
+import { leadersOf } from "../../test/harness/protocol/log-ends.ts";
+import type { Running } from "../../test/harness/systems/system.ts";
+import { tidemarkSystem } from "../../test/harness/systems/tidemark-system.ts";
 import {
   callgrindCommand,
   type Counted,

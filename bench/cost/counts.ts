@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { promisify } from "node:util";
-import { wakeUpsOf } from "../measurement/machine.ts";
-import { endsWithBench, until } from "../systems/system.ts";
+import { wakeUpsOf } from "../../test/harness/measurement/machine.ts";
+import { endsWithBench, until } from "../../test/harness/systems/system.ts";
 
 export const COUNTS = {
   produceRequests: "Produce requests",

@@ -1,8 +1,8 @@
 /* Loads that consist of slices with a fixed amount of work, so that two clusters can take turns. */
 import { writeBatchHeader } from "#protocol/records/record-batch.ts";
-import { requestError } from "../measurement/leader-change.ts";
-import { fetchRecords, nextOffset, produce, recordBatch } from "../protocol/requests.ts";
-import { makeTopic, produceSurely, type Running, type StartOptions } from "../systems/system.ts";
+import { requestError } from "../../test/harness/measurement/leader-change.ts";
+import { fetchRecords, nextOffset, produce, recordBatch } from "../../test/harness/protocol/requests.ts";
+import { makeTopic, produceSurely, type Running, type StartOptions } from "../../test/harness/systems/system.ts";
 import { fill } from "../workloads/backlog.ts";
 import { reassign } from "../workloads/reassignment.ts";
 import { closeAll, type Lane, openLanes } from "../workloads/node-load.ts";

@@ -6,12 +6,12 @@ import { fetch } from "#protocol/apis/01-fetch.ts";
 import { metadata } from "#protocol/apis/03-metadata.ts";
 import { compressionCodecs, writeBatchHeader } from "#protocol/records/record-batch.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
-import { requestError } from "../measurement/leader-change.ts";
-import { openConnection } from "../protocol/access.ts";
-import { ask } from "../protocol/ask.ts";
-import type { Connection } from "../protocol/connection.ts";
-import { nextOffset } from "../protocol/requests.ts";
-import { makeTopic, produceSurely, type Running, withConnection } from "../systems/system.ts";
+import { requestError } from "../../test/harness/measurement/leader-change.ts";
+import { openConnection } from "../../test/harness/protocol/access.ts";
+import { ask } from "../../test/harness/protocol/ask.ts";
+import type { Connection } from "../../test/harness/protocol/connection.ts";
+import { nextOffset } from "../../test/harness/protocol/requests.ts";
+import { makeTopic, produceSurely, type Running, withConnection } from "../../test/harness/systems/system.ts";
 
 /** How a client library sends the mix. */
 export interface MixClient {

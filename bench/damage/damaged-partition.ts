@@ -1,10 +1,10 @@
 import { open } from "node:fs/promises";
 import path from "node:path";
 import { hasValidCrc } from "#protocol/records/record-batch.ts";
-import { leadersOf } from "../protocol/log-ends.ts";
-import { nowMs, sleep } from "../measurement/machine.ts";
-import { fetchRecords, nextOffset, recordBatch } from "../protocol/requests.ts";
-import { makeTopic, produceSurely, type Running, until, withConnection } from "../systems/system.ts";
+import { leadersOf } from "../../test/harness/protocol/log-ends.ts";
+import { nowMs, sleep } from "../../test/harness/measurement/machine.ts";
+import { fetchRecords, nextOffset, recordBatch } from "../../test/harness/protocol/requests.ts";
+import { makeTopic, produceSurely, type Running, until, withConnection } from "../../test/harness/systems/system.ts";
 
 const TOPIC = "large";
 const RECORDS_PER_BATCH = 100;

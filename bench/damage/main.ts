@@ -4,12 +4,12 @@
  */
 import { rmSync } from "node:fs";
 import path from "node:path";
+import { root } from "../../test/harness/root.ts";
 import { say } from "../figures/context.ts";
-import { root } from "../systems/jars.ts";
-import { describeMachine } from "../measurement/machine.ts";
-import { summarise } from "../measurement/statistics.ts";
-import { killStartedAtExit, type Running } from "../systems/system.ts";
-import { tidemarkSystem } from "../systems/tidemark-system.ts";
+import { describeMachine } from "../../test/harness/measurement/machine.ts";
+import { summarise } from "../../test/harness/measurement/statistics.ts";
+import { killStartedAtExit, type Running } from "../../test/harness/systems/system.ts";
+import { tidemarkSystem } from "../../test/harness/systems/tidemark-system.ts";
 import { damageOneBatch, fillPartition } from "./damaged-partition.ts";
 
 const FOLDER = path.join(root, ".cache", "bench", "damage");

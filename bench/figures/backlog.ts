@@ -1,7 +1,7 @@
-import { run } from "../systems/jars.ts";
-import { leadersOf } from "../protocol/log-ends.ts";
-import { cpuSeconds, nowMs } from "../measurement/machine.ts";
-import { makeTopic, type RunningBroker } from "../systems/system.ts";
+import { run } from "../../test/harness/systems/jars.ts";
+import { leadersOf } from "../../test/harness/protocol/log-ends.ts";
+import { cpuSeconds, nowMs } from "../../test/harness/measurement/machine.ts";
+import { makeTopic, type RunningBroker } from "../../test/harness/systems/system.ts";
 import { fill, readAll } from "../workloads/backlog.ts";
 import type { Context, Pair } from "./context.ts";
 import { deletingAfterAll } from "./topics.ts";

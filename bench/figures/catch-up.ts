@@ -1,6 +1,6 @@
-import { cpuSeconds, nowMs } from "../measurement/machine.ts";
-import { run } from "../systems/jars.ts";
-import { makeTopic, type RunningBroker } from "../systems/system.ts";
+import { cpuSeconds, nowMs } from "../../test/harness/measurement/machine.ts";
+import { run } from "../../test/harness/systems/jars.ts";
+import { makeTopic, type RunningBroker } from "../../test/harness/systems/system.ts";
 import { fill } from "../workloads/backlog.ts";
 import { reassign } from "../workloads/reassignment.ts";
 import type { Context, OnRound, Pair } from "./context.ts";

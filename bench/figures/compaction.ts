@@ -2,9 +2,9 @@ import type { PartitionIndex } from "#base/ids.ts";
 import { describeLogDirs } from "#protocol/apis/35-describe-log-dirs.ts";
 import { incrementalAlterConfigs } from "#protocol/apis/44-incremental-alter-configs.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
-import { ask } from "../protocol/ask.ts";
-import { run } from "../systems/jars.ts";
-import { cpuSeconds, nowMs, sleep } from "../measurement/machine.ts";
+import { ask } from "../../test/harness/protocol/ask.ts";
+import { run } from "../../test/harness/systems/jars.ts";
+import { cpuSeconds, nowMs, sleep } from "../../test/harness/measurement/machine.ts";
 import { SteadyProducer } from "../workloads/steady-batches.ts";
 import {
   makeTopic,
@@ -13,7 +13,7 @@ import {
   type RunningBroker,
   until,
   withConnection,
-} from "../systems/system.ts";
+} from "../../test/harness/systems/system.ts";
 import type { Context, OnRound, Pair } from "./context.ts";
 import { deletingAfter } from "./topics.ts";
 import { warmTurns } from "./turns.ts";

@@ -1,4 +1,4 @@
-import { residentBytes, sleep } from "../measurement/machine.ts";
+import { residentBytes, sleep } from "../../test/harness/measurement/machine.ts";
 import type { Row } from "../report/report.ts";
 import { Crowd } from "../workloads/crowd.ts";
 import { type Context, type Figures, note, row, withSystem } from "./context.ts";

@@ -1,10 +1,10 @@
 import path from "node:path";
+import { root } from "../../test/harness/root.ts";
 import type { Client } from "../workloads/client.ts";
-import { root } from "../systems/jars.ts";
 import type { Row } from "../report/report.ts";
 import type { Disturbance } from "../measurement/disturbance.ts";
-import { summarise } from "../measurement/statistics.ts";
-import type { Running, StartOptions, System } from "../systems/system.ts";
+import { summarise } from "../../test/harness/measurement/statistics.ts";
+import type { Running, StartOptions, System } from "../../test/harness/systems/system.ts";
 import type { WarmUp, WarmUpRule } from "../measurement/warm-up.ts";
 
 /** How long and how often; a quick bench shows that everything works, not what is true. */

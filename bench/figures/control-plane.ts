@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import path from "node:path";
 import { createInterface } from "node:readline";
-import { root } from "../systems/jars.ts";
+import { root } from "../../test/harness/root.ts";
 import type { Row } from "../report/report.ts";
 import { type Context, row, say } from "./context.ts";
 

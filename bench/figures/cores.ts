@@ -3,11 +3,11 @@ import { connect } from "node:net";
 import { partitionIndex } from "#base/ids.ts";
 import { produce } from "#protocol/apis/00-produce.ts";
 import { encodeRequest, SIZE_BYTES } from "#protocol/frame.ts";
-import { recordsIn } from "../protocol/log-ends.ts";
-import { nowMs } from "../measurement/machine.ts";
+import { recordsIn } from "../../test/harness/protocol/log-ends.ts";
+import { nowMs } from "../../test/harness/measurement/machine.ts";
 import type { Row } from "../report/report.ts";
-import { recordBatch } from "../protocol/requests.ts";
-import { makeTopic, type Running, type RunningBroker } from "../systems/system.ts";
+import { recordBatch } from "../../test/harness/protocol/requests.ts";
+import { makeTopic, type Running, type RunningBroker } from "../../test/harness/systems/system.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
 
 const REQUESTS_IN_A_WRITE = 500;

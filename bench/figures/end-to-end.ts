@@ -1,6 +1,6 @@
 import type { Latencies } from "../workloads/load.ts";
-import { cpuSeconds } from "../measurement/machine.ts";
-import { makeTopic, type RunningBroker } from "../systems/system.ts";
+import { cpuSeconds } from "../../test/harness/measurement/machine.ts";
+import { makeTopic, type RunningBroker } from "../../test/harness/systems/system.ts";
 import type { Context, Pair } from "./context.ts";
 import { warmTurns } from "./turns.ts";
 

@@ -1,5 +1,5 @@
-import { type Running, signal } from "../systems/system.ts";
-import { failoverMs } from "../workloads/probe.ts";
+import { type Running, signal } from "../../test/harness/systems/system.ts";
+import { failoverMs } from "../../test/harness/measurement/probe.ts";
 
 /** The failover time in milliseconds after a signal to a leader that is not the active controller. */
 export async function gapAfter(running: Running, name: NodeJS.Signals): Promise<number> {

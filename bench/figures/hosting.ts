@@ -1,9 +1,16 @@
 import { randomUUID } from "node:crypto";
-import { untilEachEnds, writeToEach } from "../protocol/every-partition.ts";
-import { nowMs, residentBytes, sleep } from "../measurement/machine.ts";
+import { untilEachEnds, writeToEach } from "../../test/harness/protocol/every-partition.ts";
+import { nowMs, residentBytes, sleep } from "../../test/harness/measurement/machine.ts";
 import type { Row } from "../report/report.ts";
-import { run } from "../systems/jars.ts";
-import { isAlive, makeTopic, type RunningBroker, type System, signal, until } from "../systems/system.ts";
+import { run } from "../../test/harness/systems/jars.ts";
+import {
+  isAlive,
+  makeTopic,
+  type RunningBroker,
+  type System,
+  signal,
+  until,
+} from "../../test/harness/systems/system.ts";
 import { type Context, row, type OnRound, type Pair, withSystem } from "./context.ts";
 
 const TOPICS = 100;

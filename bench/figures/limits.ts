@@ -1,8 +1,8 @@
 import path from "node:path";
-import { root } from "../systems/jars.ts";
-import type { Generated } from "../limits/kafka-requests.ts";
-import { LimitedBroker, type Outcome } from "../limits/limited-broker.ts";
-import { nowMs } from "../measurement/machine.ts";
+import type { Generated } from "../../test/harness/limits/kafka-requests.ts";
+import { LimitedBroker, type Outcome } from "../../test/harness/limits/limited-broker.ts";
+import { nowMs } from "../../test/harness/measurement/machine.ts";
+import { root } from "../../test/harness/root.ts";
 import type { Row } from "../report/report.ts";
 import { row, say } from "./context.ts";
 

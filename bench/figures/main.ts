@@ -1,17 +1,18 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
+import { root } from "../../test/harness/root.ts";
 import { javaClient, nodeClient } from "../workloads/client.ts";
 import { describeSetup } from "../report/document.ts";
 import { PARTS } from "./all.ts";
 import { type Context, type Extent, messagesOf, say } from "./context.ts";
-import { kafkaJars, root } from "../systems/jars.ts";
-import { kafkaSystem } from "../systems/kafka-system.ts";
-import { describeMachine } from "../measurement/machine.ts";
+import { kafkaJars } from "../../test/harness/systems/jars.ts";
+import { kafkaSystem } from "../../test/harness/systems/kafka-system.ts";
+import { describeMachine } from "../../test/harness/measurement/machine.ts";
 import { holdMemory } from "../measurement/memory.ts";
 import { type Row, tableOf, warmUpTableOf } from "../report/report.ts";
-import { killStartedAtExit } from "../systems/system.ts";
-import { packagedTidemark } from "../systems/tidemark-system.ts";
+import { killStartedAtExit } from "../../test/harness/systems/system.ts";
+import { packagedTidemark } from "../../test/harness/systems/tidemark-system.ts";
 import { FULL_WARM_UP, type WarmUp } from "../measurement/warm-up.ts";
 
 const figureNames = Object.keys(PARTS);

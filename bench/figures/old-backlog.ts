@@ -1,8 +1,8 @@
 /* Backlogs whose checksums Tidemark verifies again (docs/adr/0020). A read renews that, so each is read only once. */
 import { globSync } from "node:fs";
-import { cpuSeconds, nowMs, sleep } from "../measurement/machine.ts";
-import { run } from "../systems/jars.ts";
-import { makeTopic, type RunningBroker } from "../systems/system.ts";
+import { cpuSeconds, nowMs, sleep } from "../../test/harness/measurement/machine.ts";
+import { run } from "../../test/harness/systems/jars.ts";
+import { makeTopic, type RunningBroker } from "../../test/harness/systems/system.ts";
 import { fill, readAll } from "../workloads/backlog.ts";
 import { type Context, folderOf, type OnRound, type Pair, say } from "./context.ts";
 import { deletingAfterAll } from "./topics.ts";

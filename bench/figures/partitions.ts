@@ -1,5 +1,5 @@
 import { digits, type Row } from "../report/report.ts";
-import { summarise } from "../measurement/statistics.ts";
+import { summarise } from "../../test/harness/measurement/statistics.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
 import { measureLoadOf } from "./throughput.ts";
 import { alternate, warmUp } from "./turns.ts";

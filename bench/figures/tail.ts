@@ -1,4 +1,4 @@
-import { makeTopic, type RunningBroker } from "../systems/system.ts";
+import { makeTopic, type RunningBroker } from "../../test/harness/systems/system.ts";
 import type { TailWindow } from "../workloads/tail.ts";
 import type { Context, OnRound, Pair } from "./context.ts";
 import { deletingAfterAll } from "./topics.ts";

@@ -1,7 +1,7 @@
-import { writeToEach } from "../protocol/every-partition.ts";
+import { writeToEach } from "../../test/harness/protocol/every-partition.ts";
 import type { Load, Window, WindowTimes } from "../workloads/load.ts";
 import type { Row } from "../report/report.ts";
-import { makeTopic, type RunningBroker } from "../systems/system.ts";
+import { makeTopic, type RunningBroker } from "../../test/harness/systems/system.ts";
 import { type Context, type Figures, note, type OnRound, type Pair, row } from "./context.ts";
 import { deletingAfter, untilEpochsSaved } from "./topics.ts";
 import { warmTurns } from "./turns.ts";

@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import path from "node:path";
-import { sleep } from "../measurement/machine.ts";
-import { deleteTopic } from "../protocol/requests.ts";
-import { type RunningBroker, until, withConnection } from "../systems/system.ts";
+import { sleep } from "../../test/harness/measurement/machine.ts";
+import { deleteTopic } from "../../test/harness/protocol/requests.ts";
+import { type RunningBroker, until, withConnection } from "../../test/harness/systems/system.ts";
 import { folderOf, type Pair } from "./context.ts";
 
 /** By default, Kafka keeps the files of a deleted topic for a minute, and several rounds would fill the disk. */

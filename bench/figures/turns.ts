@@ -1,8 +1,8 @@
 import type { WindowTimes } from "../workloads/load.ts";
 import { type Disturbance, isDisturbed, lastWarmUpRounds, publishedAttempt } from "../measurement/disturbance.ts";
-import { nowMs } from "../measurement/machine.ts";
+import { nowMs } from "../../test/harness/measurement/machine.ts";
 import { digits } from "../report/report.ts";
-import type { Running } from "../systems/system.ts";
+import type { Running } from "../../test/harness/systems/system.ts";
 import { hasSettled, needsRound, ROUNDS_MIN } from "../measurement/warm-up.ts";
 import { type Context, type Figures, note, type Pair, say } from "./context.ts";
 

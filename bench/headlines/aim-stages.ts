@@ -9,7 +9,7 @@ import { singleRecordRuns } from "../figures/single-records.ts";
 import { busyTailRuns, efficiencyOf } from "../figures/tail.ts";
 import { largeBatchRuns, lz4Runs, smallRecordRuns } from "../figures/throughput.ts";
 import { promptDeletion } from "../figures/topics.ts";
-import { tidemarkSystem } from "../systems/tidemark-system.ts";
+import { tidemarkSystem } from "../../test/harness/systems/tidemark-system.ts";
 import type { FigureId } from "./result.ts";
 import type { Stage, StageContext } from "./stage.ts";
 import { COLD } from "./stages.ts";

@@ -1,7 +1,7 @@
 /* Compares the two systems on each figure of a run. */
 import { row } from "../figures/context.ts";
 import { persists } from "../measurement/disturbance.ts";
-import type { Summary } from "../measurement/statistics.ts";
+import type { Summary } from "../../test/harness/measurement/statistics.ts";
 import type { Row } from "../report/report.ts";
 import { FIGURES, type FigureId, type Measurements, type Result } from "./result.ts";
 

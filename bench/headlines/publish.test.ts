@@ -2,7 +2,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, expect, test } from "@jest/globals";
-import { root } from "../systems/jars.ts";
+import { root } from "../../test/harness/root.ts";
 import { pagesOf, publish, readPublished } from "./publish.ts";
 
 const checkout = mkdtempSync(path.join(tmpdir(), "tidemark-publish-"));

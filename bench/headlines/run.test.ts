@@ -1,5 +1,5 @@
 import { expect, jest, test } from "@jest/globals";
-import { nowMs } from "../measurement/machine.ts";
+import { nowMs } from "../../test/harness/measurement/machine.ts";
 import type { Client } from "../workloads/client.ts";
 import { noMeasurements, type Result } from "./result.ts";
 import { HeadlineRun } from "./run.ts";

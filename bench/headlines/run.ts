@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { type Context, folderOf, messagesOf, note, type Pair, say } from "../figures/context.ts";
 import { promptDeletion } from "../figures/topics.ts";
-import { nowMs, sleep } from "../measurement/machine.ts";
+import { nowMs, sleep } from "../../test/harness/measurement/machine.ts";
 import { digits } from "../report/report.ts";
-import { isAlive, killClients, type Running, type System } from "../systems/system.ts";
+import { isAlive, killClients, type Running, type System } from "../../test/harness/systems/system.ts";
 import { FULL_WARM_UP } from "../measurement/warm-up.ts";
 import { FIGURES, type Measurements, noMeasurements, type Result } from "./result.ts";
 import type { Stage, StageContext } from "./stage.ts";

@@ -1,5 +1,5 @@
 import type { Context, Extent, Pair } from "../figures/context.ts";
-import type { System } from "../systems/system.ts";
+import type { System } from "../../test/harness/systems/system.ts";
 import type { FigureId } from "./result.ts";
 
 export interface StageContext extends Context {

@@ -7,8 +7,8 @@ import { endToEndRuns } from "../figures/end-to-end.ts";
 import { gapAfter } from "../figures/failover.ts";
 import { largeBatchRuns, megabytesOf } from "../figures/throughput.ts";
 import { librdkafkaLoad } from "../workloads/librdkafka-load.ts";
-import { residentBytes, sleep } from "../measurement/machine.ts";
-import { end, type StartOptions } from "../systems/system.ts";
+import { residentBytes, sleep } from "../../test/harness/measurement/machine.ts";
+import { end, type StartOptions } from "../../test/harness/systems/system.ts";
 import type { Stage, StageContext } from "./stage.ts";
 
 const UNTIMED = { measuredSeconds: 0, times: { clientWarmUpMs: 0, windowMs: 0 } };

@@ -4,15 +4,22 @@
  */
 import path from "node:path";
 import { parseArgs } from "node:util";
+import { root } from "../../test/harness/root.ts";
 import { say } from "../figures/context.ts";
-import { describeMachine, nowMs, sleep } from "../measurement/machine.ts";
-import { summarise } from "../measurement/statistics.ts";
-import { writeToEach } from "../protocol/every-partition.ts";
-import { metadata } from "../protocol/requests.ts";
+import { describeMachine, nowMs, sleep } from "../../test/harness/measurement/machine.ts";
+import { summarise } from "../../test/harness/measurement/statistics.ts";
+import { writeToEach } from "../../test/harness/protocol/every-partition.ts";
+import { metadata } from "../../test/harness/protocol/requests.ts";
 import { digits } from "../report/report.ts";
-import { root } from "../systems/jars.ts";
-import { killStartedAtExit, makeTopic, type Running, signal, until, withConnection } from "../systems/system.ts";
-import { tidemarkSystem } from "../systems/tidemark-system.ts";
+import {
+  killStartedAtExit,
+  makeTopic,
+  type Running,
+  signal,
+  until,
+  withConnection,
+} from "../../test/harness/systems/system.ts";
+import { tidemarkSystem } from "../../test/harness/systems/tidemark-system.ts";
 import { fill } from "../workloads/backlog.ts";
 import { p99Of, SteadyProducer } from "../workloads/steady-batches.ts";
 

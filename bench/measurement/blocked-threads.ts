@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { openSync, readdirSync, readFileSync, readSync } from "node:fs";
 import { parentPort, Worker, workerData } from "node:worker_threads";
-import { nowMs } from "./machine.ts";
+import { nowMs } from "../../test/harness/measurement/machine.ts";
 
 const PERIOD_MS = 2;
 /** Kernel functions that only implement a wait, and do not say what it is for. */

@@ -1,5 +1,5 @@
 /* Detects measured rounds that the machine has slowed down, and chooses which rounds to publish. */
-import { summarise } from "./statistics.ts";
+import { summarise } from "../../test/harness/measurement/statistics.ts";
 
 const DROP_MAX = 0.15;
 const WARM_UP_ROUNDS_COMPARED = 3;

@@ -1,13 +1,21 @@
 import path from "node:path";
-import { fetchRecords, metadata, recordBatch } from "../protocol/requests.ts";
-import type { Connection } from "../protocol/connection.ts";
-import { requiredJars } from "../systems/jars.ts";
-import { kafkaSystem } from "../systems/kafka-system.ts";
-import { packagedCommand } from "../systems/packaged.ts";
-import { anyOf, end, produceSurely, type Running, start, until, withConnection } from "../systems/system.ts";
-import { packagedTidemark } from "../systems/tidemark-system.ts";
+import { fetchRecords, metadata, recordBatch } from "../../test/harness/protocol/requests.ts";
+import type { Connection } from "../../test/harness/protocol/connection.ts";
+import { requiredJars } from "../../test/harness/systems/jars.ts";
+import { kafkaSystem } from "../../test/harness/systems/kafka-system.ts";
+import { packagedCommand } from "../../test/harness/systems/packaged.ts";
+import {
+  anyOf,
+  bootstrapOf,
+  end,
+  produceSurely,
+  type Running,
+  start,
+  until,
+  withConnection,
+} from "../../test/harness/systems/system.ts";
+import { packagedTidemark } from "../../test/harness/systems/tidemark-system.ts";
 import { DIRECTORY } from "../tiering/bench.ts";
-import { bootstrapOf } from "../workloads/load.ts";
 
 export interface Clusters {
   readonly jars: string;

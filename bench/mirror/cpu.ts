@@ -3,11 +3,11 @@ import path from "node:path";
 import { propertiesOf } from "#testing/kafka.ts";
 import { mavenJars } from "#testing/maven.ts";
 import { runToSuccess } from "#testing/processes.ts";
-import { cpuSeconds } from "../measurement/machine.ts";
-import { javaArguments } from "../systems/jars.ts";
-import { end, makeTopic } from "../systems/system.ts";
+import { cpuSeconds } from "../../test/harness/measurement/machine.ts";
+import { javaArguments } from "../../test/harness/systems/jars.ts";
+import { bootstrapOf, end, makeTopic } from "../../test/harness/systems/system.ts";
 import { DIRECTORY, report } from "../tiering/bench.ts";
-import { bootstrapOf, flagsOf } from "../workloads/load.ts";
+import { flagsOf } from "../workloads/load.ts";
 import { type Clusters, startCopier, untilCopied } from "./clusters.ts";
 
 const WARM_UP_ROUNDS = 2;

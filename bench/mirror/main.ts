@@ -4,12 +4,12 @@
  */
 import { readFileSync } from "node:fs";
 import { runToSuccess } from "#testing/processes.ts";
-import { nowMs, sleep } from "../measurement/machine.ts";
-import { packagedCommand } from "../systems/packaged.ts";
-import { makeTopic } from "../systems/system.ts";
+import { nowMs, sleep } from "../../test/harness/measurement/machine.ts";
+import { packagedCommand } from "../../test/harness/systems/packaged.ts";
+import { bootstrapOf, makeTopic } from "../../test/harness/systems/system.ts";
 import { report } from "../tiering/bench.ts";
 import { commandOf, type Parts, positive, runParts } from "../tiering/run-parts.ts";
-import { bootstrapOf, measureSteadyEndToEnd } from "../workloads/load.ts";
+import { measureSteadyEndToEnd } from "../workloads/load.ts";
 import { type Clusters, untilCopied, withClusters, writeToEachPartition } from "./clusters.ts";
 import { measureCpu } from "./cpu.ts";
 

@@ -1,9 +1,9 @@
 /* The benchmarks page is written by hand, except for the regions between `<!-- NAME -->` and `<!-- /NAME -->`. */
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { root } from "../../test/harness/root.ts";
 import { say } from "../figures/context.ts";
-import { root } from "../systems/jars.ts";
-import { describeMachine } from "../measurement/machine.ts";
+import { describeMachine } from "../../test/harness/measurement/machine.ts";
 
 export const BENCHMARKS_PAGE = path.join(root, "docs/reference/benchmarks.md");
 
@@ -45,6 +45,6 @@ export function describeTidemarkSetup(): string {
 
 /** This machine, and the versions of both systems. */
 export function describeSetup(): string {
-  const kafka = /<kafka\.version>([^<]+)</.exec(read("bench/kafka/pom.xml"))?.[1];
+  const kafka = /<kafka\.version>([^<]+)</.exec(read("test/harness/systems/kafka/pom.xml"))?.[1];
   return `${describeTidemarkSetup()}, Apache Kafka ${kafka}`;
 }

@@ -1,4 +1,4 @@
-import type { Summary } from "../measurement/statistics.ts";
+import type { Summary } from "../../test/harness/measurement/statistics.ts";
 import type { WarmUp } from "../measurement/warm-up.ts";
 
 /** What the rows of the table are about, in its order. */

@@ -1,6 +1,6 @@
 import { say } from "../figures/context.ts";
-import { nowMs } from "../measurement/machine.ts";
-import { type Running, signal } from "../systems/system.ts";
+import { nowMs } from "../../test/harness/measurement/machine.ts";
+import { type Running, signal } from "../../test/harness/systems/system.ts";
 import { call, registerSchemas, rolesIn, type Sizes, spread, startRegistry } from "./registry.ts";
 
 async function mustHave(url: string, count: number): Promise<void> {

@@ -1,9 +1,9 @@
 import path from "node:path";
 import { freePorts } from "#adapters/free-port.ts";
 import { say } from "../figures/context.ts";
-import { cpuSeconds, nowMs } from "../measurement/machine.ts";
-import { run } from "../systems/jars.ts";
-import { anyOf, end, start, until } from "../systems/system.ts";
+import { cpuSeconds, nowMs } from "../../test/harness/measurement/machine.ts";
+import { run } from "../../test/harness/systems/jars.ts";
+import { anyOf, end, start, until } from "../../test/harness/systems/system.ts";
 import { DIRECTORY } from "../tiering/bench.ts";
 import {
   CONNECTIONS,

@@ -1,9 +1,9 @@
 import { Agent, request } from "node:http";
 import path from "node:path";
-import { summarise } from "../measurement/statistics.ts";
-import { metadata } from "../protocol/requests.ts";
-import { type Running, type RunningBroker, until, withConnection } from "../systems/system.ts";
-import { packagedTidemark } from "../systems/tidemark-system.ts";
+import { summarise } from "../../test/harness/measurement/statistics.ts";
+import { metadata } from "../../test/harness/protocol/requests.ts";
+import { type Running, type RunningBroker, until, withConnection } from "../../test/harness/systems/system.ts";
+import { packagedTidemark } from "../../test/harness/systems/tidemark-system.ts";
 import { DIRECTORY } from "../tiering/bench.ts";
 
 export interface Sizes {

@@ -4,6 +4,7 @@
  */
 import { mkdirSync } from "node:fs";
 import path from "node:path";
+import { root } from "../../test/harness/root.ts";
 import { idleTlsConnectionsRow } from "../figures/connections.ts";
 import { type Context, messagesOf, say, withPairs } from "../figures/context.ts";
 import { controlPlaneRows } from "../figures/control-plane.ts";
@@ -18,9 +19,9 @@ import { holdMemory } from "../measurement/memory.ts";
 import { FULL_WARM_UP } from "../measurement/warm-up.ts";
 import { describeTidemarkSetup, publishDetails, today } from "../report/document.ts";
 import { type Row, tableOf } from "../report/report.ts";
-import { requiredJars, root } from "../systems/jars.ts";
-import { killStartedAtExit } from "../systems/system.ts";
-import { packagedTidemark } from "../systems/tidemark-system.ts";
+import { requiredJars } from "../../test/harness/systems/jars.ts";
+import { killStartedAtExit } from "../../test/harness/systems/system.ts";
+import { packagedTidemark } from "../../test/harness/systems/tidemark-system.ts";
 import { javaClient } from "../workloads/client.ts";
 import { type Mark, sizingSectionOf } from "./section.ts";
 

@@ -4,15 +4,15 @@
  */
 import path from "node:path";
 import { Argument, Command, Option } from "commander";
+import { root } from "../../test/harness/root.ts";
 import { baseCheckout } from "../against/base-checkout.ts";
 import { say } from "../figures/context.ts";
 import { describeBlocked } from "../measurement/blocked-threads.ts";
-import { describeMachine } from "../measurement/machine.ts";
+import { describeMachine } from "../../test/harness/measurement/machine.ts";
 import { holdMemory } from "../measurement/memory.ts";
 import { digits } from "../report/report.ts";
-import { root } from "../systems/jars.ts";
-import { end, killStartedAtExit } from "../systems/system.ts";
-import { tidemarkOf } from "../systems/tidemark-system.ts";
+import { end, killStartedAtExit } from "../../test/harness/systems/system.ts";
+import { tidemarkOf } from "../../test/harness/systems/tidemark-system.ts";
 import { report } from "../tiering/bench.ts";
 import { positive } from "../tiering/run-parts.ts";
 import { DISK_BYTES_PER_SECOND, type Outcome, runScenario, type Scenario, SCENARIOS } from "./scenarios.ts";

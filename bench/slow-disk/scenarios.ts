@@ -1,8 +1,8 @@
 import { type Blocked, sampleBlocked } from "../measurement/blocked-threads.ts";
-import { nowMs, sleep } from "../measurement/machine.ts";
-import { writeToEach } from "../protocol/every-partition.ts";
-import { metadata } from "../protocol/requests.ts";
-import { makeTopic, type Running, type RunningBroker, withConnection } from "../systems/system.ts";
+import { nowMs, sleep } from "../../test/harness/measurement/machine.ts";
+import { writeToEach } from "../../test/harness/protocol/every-partition.ts";
+import { metadata } from "../../test/harness/protocol/requests.ts";
+import { makeTopic, type Running, type RunningBroker, withConnection } from "../../test/harness/systems/system.ts";
 import { BATCH_RECORDS, RECORD_BYTES } from "../tiering/history.ts";
 import { steadily } from "../workloads/pace.ts";
 import { p99Of, type Sent, SteadyProducer } from "../workloads/steady-batches.ts";

@@ -2,7 +2,7 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { nowMs } from "../measurement/machine.ts";
+import { nowMs } from "../../test/harness/measurement/machine.ts";
 
 const IMAGE_BYTES = 8 * 2 ** 30;
 const CGROUPS = "/sys/fs/cgroup";

@@ -1,13 +1,13 @@
 import { rmSync } from "node:fs";
 import path from "node:path";
-import { startSeaweedFs } from "../systems/seaweedfs.ts";
-import type { S3Server } from "../systems/s3-server.ts";
+import { startSeaweedFs } from "../../test/harness/object-store/seaweedfs.ts";
+import type { S3Server } from "../../test/harness/object-store/s3-server.ts";
+import { root } from "../../test/harness/root.ts";
 import { say } from "../figures/context.ts";
-import { summarise } from "../measurement/statistics.ts";
+import { summarise } from "../../test/harness/measurement/statistics.ts";
 import { digits } from "../report/report.ts";
-import { root } from "../systems/jars.ts";
-import type { Running, StartOptions } from "../systems/system.ts";
-import { tidemarkSystem } from "../systems/tidemark-system.ts";
+import type { Running, StartOptions } from "../../test/harness/systems/system.ts";
+import { tidemarkSystem } from "../../test/harness/systems/tidemark-system.ts";
 import { startDelayingProxy } from "./delaying-proxy.ts";
 
 export const DIRECTORY = path.join(root, ".cache", "bench", "tiering");

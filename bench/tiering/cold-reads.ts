@@ -1,8 +1,8 @@
 import { rmSync } from "node:fs";
-import { nowMs } from "../measurement/machine.ts";
-import { leadersOf, recordsIn } from "../protocol/log-ends.ts";
-import { fetchRecords } from "../protocol/requests.ts";
-import { type Running, withConnection } from "../systems/system.ts";
+import { nowMs } from "../../test/harness/measurement/machine.ts";
+import { leadersOf, recordsIn } from "../../test/harness/protocol/log-ends.ts";
+import { fetchRecords } from "../../test/harness/protocol/requests.ts";
+import { type Running, withConnection } from "../../test/harness/systems/system.ts";
 import { directoryOf, report, type Sizes, STORE_DELAY_MS, withCluster, withStore } from "./bench.ts";
 import { COLD, PROMPT_RETENTION, type Read, readHistory, untilDropped, writeHistory } from "./history.ts";
 

@@ -1,10 +1,10 @@
 /* Writes, uploads and reads the history of a topic, in the same way on both systems. */
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
 import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
-import { cpuSeconds, nowMs, sleep } from "../measurement/machine.ts";
-import { ask } from "../protocol/ask.ts";
-import { leadersOf } from "../protocol/log-ends.ts";
-import { fetchRecords, nextOffset, recordBatch } from "../protocol/requests.ts";
+import { cpuSeconds, nowMs, sleep } from "../../test/harness/measurement/machine.ts";
+import { ask } from "../../test/harness/protocol/ask.ts";
+import { leadersOf } from "../../test/harness/protocol/log-ends.ts";
+import { fetchRecords, nextOffset, recordBatch } from "../../test/harness/protocol/requests.ts";
 import {
   makeTopic,
   produceSurely,
@@ -12,7 +12,7 @@ import {
   type RunningBroker,
   until,
   withConnection,
-} from "../systems/system.ts";
+} from "../../test/harness/systems/system.ts";
 
 export const RECORD_BYTES = 1024;
 /** As many as fit into a batch of 128 KiB. */

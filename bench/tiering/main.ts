@@ -2,7 +2,7 @@
  * node bench/main.ts tiering [PART...]
  * Measures tiered storage. bench/README.md describes the method.
  */
-import { requiredJars } from "../systems/jars.ts";
+import { requiredJars } from "../../test/harness/systems/jars.ts";
 import { javaClient } from "../workloads/client.ts";
 import type { Sizes } from "./bench.ts";
 import { measureColdReads } from "./cold-reads.ts";

@@ -1,8 +1,8 @@
 import { say } from "../figures/context.ts";
-import { residentBytes, sleep } from "../measurement/machine.ts";
-import { writeToEach } from "../protocol/every-partition.ts";
+import { residentBytes, sleep } from "../../test/harness/measurement/machine.ts";
+import { writeToEach } from "../../test/harness/protocol/every-partition.ts";
 import { digits } from "../report/report.ts";
-import { makeTopic, type Running } from "../systems/system.ts";
+import { makeTopic, type Running } from "../../test/harness/systems/system.ts";
 import { report, type Sizes, STORE_DELAY_MS, withBothClusters, withStore } from "./bench.ts";
 import { PROMPT_RETENTION, TIERED } from "./history.ts";
 

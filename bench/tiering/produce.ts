@@ -1,9 +1,9 @@
 import { say } from "../figures/context.ts";
-import { cpuSeconds, sleep } from "../measurement/machine.ts";
-import { writeToEach } from "../protocol/every-partition.ts";
-import { recordsIn } from "../protocol/log-ends.ts";
+import { cpuSeconds, sleep } from "../../test/harness/measurement/machine.ts";
+import { writeToEach } from "../../test/harness/protocol/every-partition.ts";
+import { recordsIn } from "../../test/harness/protocol/log-ends.ts";
 import { digits } from "../report/report.ts";
-import { makeTopic, type Running } from "../systems/system.ts";
+import { makeTopic, type Running } from "../../test/harness/systems/system.ts";
 import type { Client } from "../workloads/client.ts";
 import { clusterMetricOf, report, type Sizes, withBothClusters, withStore } from "./bench.ts";
 import { COLD, PROMPT_RETENTION, RECORD_BYTES, untilDropped } from "./history.ts";

@@ -1,10 +1,10 @@
 import { rmSync } from "node:fs";
 import path from "node:path";
 import { say } from "../figures/context.ts";
-import { nowMs, sleep } from "../measurement/machine.ts";
-import { metadata } from "../protocol/requests.ts";
+import { nowMs, sleep } from "../../test/harness/measurement/machine.ts";
+import { metadata } from "../../test/harness/protocol/requests.ts";
 import { digits } from "../report/report.ts";
-import { end, type Running, until, withConnection } from "../systems/system.ts";
+import { end, type Running, until, withConnection } from "../../test/harness/systems/system.ts";
 import {
   clusterMetricOf,
   directoryOf,

@@ -2,10 +2,10 @@ import { rmSync } from "node:fs";
 import { loadavg } from "node:os";
 import { Argument, Command, InvalidArgumentError } from "commander";
 import { say } from "../figures/context.ts";
-import { describeMachine } from "../measurement/machine.ts";
+import { describeMachine } from "../../test/harness/measurement/machine.ts";
 import { holdMemory } from "../measurement/memory.ts";
-import { STORE_ENV } from "../systems/s3-server.ts";
-import { killStartedAtExit } from "../systems/system.ts";
+import { STORE_ENV } from "../../test/harness/object-store/s3-server.ts";
+import { killStartedAtExit } from "../../test/harness/systems/system.ts";
 import { DIRECTORY } from "./bench.ts";
 
 /* The command line of the benchmarks that consist of parts. */

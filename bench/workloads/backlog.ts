@@ -1,6 +1,6 @@
-import { Connection } from "../protocol/connection.ts";
-import { fetchRecords, nextOffset, recordBatch } from "../protocol/requests.ts";
-import { produceSurely, type RunningBroker, withConnection } from "../systems/system.ts";
+import { Connection } from "../../test/harness/protocol/connection.ts";
+import { fetchRecords, nextOffset, recordBatch } from "../../test/harness/protocol/requests.ts";
+import { produceSurely, type RunningBroker, withConnection } from "../../test/harness/systems/system.ts";
 
 export interface Backlog {
   readonly topic: string;

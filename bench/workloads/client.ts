@@ -1,7 +1,7 @@
 import type { Latencies, Load, SteadyLoad, Window, WindowTimes } from "./load.ts";
 import { measureLoad, measureSteadyEndToEnd } from "./load.ts";
 import { nodeLoad } from "./node-load.ts";
-import type { Running } from "../systems/system.ts";
+import type { Running } from "../../test/harness/systems/system.ts";
 import { measureTail, type TailLoad, type TailWindow } from "./tail.ts";
 
 /** The programs that load the brokers: the same for both systems. */

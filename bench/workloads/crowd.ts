@@ -1,7 +1,7 @@
-import { openConnection } from "../protocol/access.ts";
-import type { Connection } from "../protocol/connection.ts";
-import { metadata } from "../protocol/requests.ts";
-import type { RunningBroker } from "../systems/system.ts";
+import { openConnection } from "../../test/harness/protocol/access.ts";
+import type { Connection } from "../../test/harness/protocol/connection.ts";
+import { metadata } from "../../test/harness/protocol/requests.ts";
+import type { RunningBroker } from "../../test/harness/systems/system.ts";
 
 /** Kafka's `socket.listen.backlog.size`: further ones would have to dial again. */
 const AT_ONCE = 50;

@@ -1,8 +1,10 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { root } from "../../test/harness/root.ts";
+import { bootstrapOf } from "../../test/harness/systems/system.ts";
 import type { Client } from "./client.ts";
-import { root, run } from "../systems/jars.ts";
-import { bootstrapOf, measureProducer } from "./load.ts";
+import { run } from "../../test/harness/systems/jars.ts";
+import { measureProducer } from "./load.ts";
 
 const sources = path.join(root, "bench", "librdkafka");
 const requirements = path.join(sources, "requirements.txt");

@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { javaArguments, run } from "../systems/jars.ts";
-import { cpuSeconds, nowMs, residentBytes } from "../measurement/machine.ts";
-import { endsWithBench, type Running } from "../systems/system.ts";
+import { javaArguments, run } from "../../test/harness/systems/jars.ts";
+import { cpuSeconds, nowMs, residentBytes } from "../../test/harness/measurement/machine.ts";
+import { bootstrapOf, endsWithBench, type Running } from "../../test/harness/systems/system.ts";
 
 /** What a load asks of the brokers, always with acks=all and the client's own idempotence. */
 export interface Load {
@@ -46,9 +46,6 @@ export interface Window {
   /** Greatest resident memory of the mean broker, bytes. */
   readonly residentBytes: number;
 }
-
-export const bootstrapOf = (running: Running): string =>
-  running.brokers.map((broker) => `${broker.host}:${broker.port}`).join(",");
 
 const meanResident = (running: Running): number =>
   running.brokers.reduce((sum, broker) => sum + residentBytes(broker.pid), 0) / running.brokers.length;

@@ -1,9 +1,9 @@
 import type { Load, Window, WindowTimes } from "./load.ts";
-import { cpuSeconds, nowMs, residentBytes, sleep } from "../measurement/machine.ts";
-import type { Running } from "../systems/system.ts";
-import { openConnection, type Place } from "../protocol/access.ts";
-import type { Connection } from "../protocol/connection.ts";
-import { metadata, produce, recordBatch } from "../protocol/requests.ts";
+import { cpuSeconds, nowMs, residentBytes, sleep } from "../../test/harness/measurement/machine.ts";
+import type { Running } from "../../test/harness/systems/system.ts";
+import { openConnection, type Place } from "../../test/harness/protocol/access.ts";
+import type { Connection } from "../../test/harness/protocol/connection.ts";
+import { metadata, produce, recordBatch } from "../../test/harness/protocol/requests.ts";
 
 /** Bytes that a record adds to a batch beyond its value. */
 const recordOverheadBytes = 8;

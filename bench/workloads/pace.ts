@@ -1,4 +1,4 @@
-import { nowMs, sleep } from "../measurement/machine.ts";
+import { nowMs, sleep } from "../../test/harness/measurement/machine.ts";
 
 /** Runs several at a time for `windowMs`; how many there were a second. */
 export async function rateOf(windowMs: number, lanes: number, work: () => Promise<unknown>): Promise<number> {

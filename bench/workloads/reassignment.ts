@@ -1,9 +1,9 @@
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
 import { alterPartitionReassignments } from "#protocol/apis/45-alter-partition-reassignments.ts";
-import { sleep } from "../measurement/machine.ts";
-import { ask } from "../protocol/ask.ts";
-import { metadata } from "../protocol/requests.ts";
-import { type RunningBroker, until, withConnection } from "../systems/system.ts";
+import { sleep } from "../../test/harness/measurement/machine.ts";
+import { ask } from "../../test/harness/protocol/ask.ts";
+import { metadata } from "../../test/harness/protocol/requests.ts";
+import { type RunningBroker, until, withConnection } from "../../test/harness/systems/system.ts";
 
 const POLL_MS = 50;
 const LIMIT_MS = 120_000;

@@ -1,7 +1,7 @@
-import { nowMs, sleep } from "../measurement/machine.ts";
-import { percentile } from "../measurement/statistics.ts";
-import { Connection } from "../protocol/connection.ts";
-import { produce, recordBatch } from "../protocol/requests.ts";
+import { nowMs, sleep } from "../../test/harness/measurement/machine.ts";
+import { percentile } from "../../test/harness/measurement/statistics.ts";
+import { Connection } from "../../test/harness/protocol/connection.ts";
+import { produce, recordBatch } from "../../test/harness/protocol/requests.ts";
 
 /** One batch to one partition every `periodMs`, whatever became of those before. */
 export interface SteadyBatches {

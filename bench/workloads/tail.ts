@@ -1,8 +1,8 @@
-import { javaArguments } from "../systems/jars.ts";
-import { bootstrapOf, flagsOf, javaSource } from "./load.ts";
-import { recordsIn } from "../protocol/log-ends.ts";
-import { cpuSeconds, idleSeconds, nowMs, sleep } from "../measurement/machine.ts";
-import { type Running, until } from "../systems/system.ts";
+import { javaArguments } from "../../test/harness/systems/jars.ts";
+import { flagsOf, javaSource } from "./load.ts";
+import { recordsIn } from "../../test/harness/protocol/log-ends.ts";
+import { cpuSeconds, idleSeconds, nowMs, sleep } from "../../test/harness/measurement/machine.ts";
+import { bootstrapOf, type Running, until } from "../../test/harness/systems/system.ts";
 import { Talker } from "./talker.ts";
 
 /** A steady produce and who reads it as it comes. */

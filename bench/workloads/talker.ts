@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import { endsWithBench, until } from "../systems/system.ts";
+import { endsWithBench, until } from "../../test/harness/systems/system.ts";
 
 /** A Java program that prints lines while it runs, the last of which is kept. */
 export class Talker {

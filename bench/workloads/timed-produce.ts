@@ -1,9 +1,9 @@
-import { cpuSeconds, nowMs } from "../measurement/machine.ts";
-import { percentile } from "../measurement/statistics.ts";
-import type { Connection } from "../protocol/connection.ts";
-import { leadersOf } from "../protocol/log-ends.ts";
-import { produce, recordBatch } from "../protocol/requests.ts";
-import { makeTopic, produceSurely, type Running, withConnection } from "../systems/system.ts";
+import { cpuSeconds, nowMs } from "../../test/harness/measurement/machine.ts";
+import { percentile } from "../../test/harness/measurement/statistics.ts";
+import type { Connection } from "../../test/harness/protocol/connection.ts";
+import { leadersOf } from "../../test/harness/protocol/log-ends.ts";
+import { produce, recordBatch } from "../../test/harness/protocol/requests.ts";
+import { makeTopic, produceSurely, type Running, withConnection } from "../../test/harness/systems/system.ts";
 import { rateOf } from "./pace.ts";
 
 export interface ProduceLoad {

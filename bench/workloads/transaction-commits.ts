@@ -1,10 +1,10 @@
 import { producerEpochOf } from "#protocol/records/record-batch.ts";
-import { Connection } from "../protocol/connection.ts";
-import { leadersOf } from "../protocol/log-ends.ts";
-import { nowMs } from "../measurement/machine.ts";
-import { fetchRecords, nextOffset } from "../protocol/requests.ts";
-import { makeTopic, type Running, type RunningBroker } from "../systems/system.ts";
-import { TransactionalProducer } from "../protocol/transactional-producer.ts";
+import { Connection } from "../../test/harness/protocol/connection.ts";
+import { leadersOf } from "../../test/harness/protocol/log-ends.ts";
+import { nowMs } from "../../test/harness/measurement/machine.ts";
+import { fetchRecords, nextOffset } from "../../test/harness/protocol/requests.ts";
+import { makeTopic, type Running, type RunningBroker } from "../../test/harness/systems/system.ts";
+import { TransactionalProducer } from "../../test/harness/protocol/transactional-producer.ts";
 
 const topic = "transaction-latency";
 const FETCH_BYTES_MAX = 1_048_576;

@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { SeededRandom } from "../../test/simulation/world/random.ts";
+import { SeededRandom } from "../../test/harness/random.ts";
 import { LayeredMap } from "./layered-map.ts";
 
 test("copies hold what plain maps would, whatever is done to the maps that they came from", () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
-import { SeededRandom } from "../../test/simulation/world/random.ts";
+import { SeededRandom } from "../../test/harness/random.ts";
 import { movesAwayFrom } from "./successors.ts";
 import { allPartitions } from "./state.ts";
 import { Scenario } from "./testing/scenario.ts";

@@ -15,7 +15,7 @@ import {
   topicCreated,
 } from "../../operator/adapters/kubernetes/testing/commits.ts";
 import { anyChanges } from "../../test/simulation/store/workload.ts";
-import { SeededRandom } from "../../test/simulation/world/random.ts";
+import { SeededRandom } from "../../test/harness/random.ts";
 import { apply, rowsOf } from "../machine/apply.ts";
 import type { Change } from "../machine/changes.ts";
 import { type State, snapshotRows } from "../machine/state.ts";

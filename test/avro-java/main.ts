@@ -11,7 +11,7 @@ import { avro } from "#schemas/avro/language.ts";
 import type { AvroSchema } from "#schemas/avro/model.ts";
 import { mavenJars } from "#testing/maven.ts";
 import { runToSuccess } from "#testing/processes.ts";
-import { type AvroPair, avroPair } from "./pairs.ts";
+import { type AvroPair, avroPair } from "../harness/avro-pairs.ts";
 
 const SHOWN_MAX = 5;
 const isRejection = (result: string): boolean => result.startsWith("rejected: ");

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
-import { SeededRandom } from "../simulation/world/random.ts";
+import { SeededRandom } from "../harness/random.ts";
 import { type CleanupHistory, compactionAnomalies, retentionAnomalies } from "./cleanup-check.ts";
 import { DamagedByte } from "./damaged-byte.ts";
 import { trendOf } from "./resources.ts";

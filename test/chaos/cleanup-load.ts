@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { PartitionIndex } from "#base/ids.ts";
 import type { Address } from "#ports/network.ts";
-import { ask } from "../../bench/protocol/ask.ts";
-import { Connection } from "../../bench/protocol/connection.ts";
-import { makeTopic } from "../../bench/systems/system.ts";
+import { ask } from "../harness/protocol/ask.ts";
+import { Connection } from "../harness/protocol/connection.ts";
+import { makeTopic } from "../harness/systems/system.ts";
 import { produce } from "#protocol/apis/00-produce.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
-import type { SeededRandom } from "../simulation/world/random.ts";
+import type { SeededRandom } from "../harness/random.ts";
 import { type CleanupHistory, compactionAnomalies, type KeyedRecord, retentionAnomalies } from "./cleanup-check.ts";
 import type { ChaosCluster } from "./cluster.ts";
 import { tieredTopicConfig } from "./tiering.ts";

@@ -8,12 +8,12 @@ import type { ControllerStatus } from "#contract/controller-status.ts";
 import { isAutomatic } from "#contract/demotion.ts";
 import type { Address } from "#ports/network.ts";
 import { Run, type CommandResult } from "#testing/tidemark.ts";
-import type { Islands } from "../../bench/systems/islands.ts";
+import { root } from "../harness/root.ts";
+import type { Islands } from "../harness/systems/islands.ts";
 import { type ControllerAt, controllerAdmin, controllerStatus } from "../../cli/local/controller-client.ts";
-import { BROKERS } from "../conformance/cluster.ts";
-import { root } from "../conformance/program.ts";
-import type { HistoryCluster } from "../histories/workload.ts";
-import { type S3Server, STORE_ENV } from "../../bench/systems/s3-server.ts";
+import { BROKERS } from "../harness/clients/cluster.ts";
+import type { HistoryCluster } from "../harness/histories/workload.ts";
+import { type S3Server, STORE_ENV } from "../harness/object-store/s3-server.ts";
 import { Member } from "./member.ts";
 import { Machine } from "./power/machine.ts";
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Faults } from "../histories/faults.ts";
-import type { SeededRandom } from "../simulation/world/random.ts";
+import type { Faults } from "../harness/histories/faults.ts";
+import type { SeededRandom } from "../harness/random.ts";
 import { type ChaosCluster, verify } from "./cluster.ts";
 import { chooseFile, DamagedByte, filesIn, kindOf } from "./damaged-byte.ts";
 import type { Member, StopSignal } from "./member.ts";

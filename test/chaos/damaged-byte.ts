@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, readdirSync, readSync, statSync, writeSync } from "node:fs";
 import path from "node:path";
-import type { SeededRandom } from "../simulation/world/random.ts";
+import type { SeededRandom } from "../harness/random.ts";
 
 /** The same byte in a rewritten file is a coincidence; the same byte after the same bytes is the damage. */
 const CONTEXT_BYTES = 16;

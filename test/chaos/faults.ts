@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Islands } from "../../bench/systems/islands.ts";
-import { BROKERS } from "../conformance/cluster.ts";
-import { type Faults, PAUSE_MS_MAX } from "../histories/faults.ts";
-import type { SeededRandom } from "../simulation/world/random.ts";
+import type { Islands } from "../harness/systems/islands.ts";
+import { BROKERS } from "../harness/clients/cluster.ts";
+import { type Faults, PAUSE_MS_MAX } from "../harness/histories/faults.ts";
+import type { SeededRandom } from "../harness/random.ts";
 import { type ChaosCluster, CONTROLLER_ISLAND, ISLANDS } from "./cluster.ts";
 import type { Member } from "./member.ts";
 

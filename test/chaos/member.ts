@@ -3,8 +3,8 @@ import { closeSync, openSync } from "node:fs";
 import type { Address } from "#ports/network.ts";
 import { until } from "#testing/until.ts";
 import { incarnationAt } from "../../cli/local/controller-client.ts";
-import type { Command } from "../conformance/program.ts";
-import { pause } from "../histories/faults.ts";
+import type { Command } from "../harness/program.ts";
+import { pause } from "../harness/histories/faults.ts";
 
 /** The kernel kills the program when this process exits, even by SIGKILL. */
 export const tiedToThisProcess = ({ file, args, ...rest }: Command): Command => ({

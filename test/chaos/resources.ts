@@ -1,5 +1,5 @@
 import { appendFileSync } from "node:fs";
-import { openFilesOf, residentBytes } from "../../bench/measurement/machine.ts";
+import { openFilesOf, residentBytes } from "../harness/measurement/machine.ts";
 import type { Member } from "./member.ts";
 
 export interface Sample {

@@ -1,12 +1,12 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { makeTopic } from "../../bench/systems/system.ts";
-import type { Command } from "../conformance/program.ts";
-import { clientFaults, type Faults, strike } from "../histories/faults.ts";
-import type { Worker } from "../histories/worker.ts";
-import { CONFIG, judge, PARTITIONS, print, record, TOPIC, tally } from "../histories/workload.ts";
-import type { SeededRandom } from "../simulation/world/random.ts";
+import { makeTopic } from "../harness/systems/system.ts";
+import type { Command } from "../harness/program.ts";
+import { clientFaults, type Faults, strike } from "../harness/histories/faults.ts";
+import type { Worker } from "../harness/histories/worker.ts";
+import { CONFIG, judge, PARTITIONS, print, record, TOPIC, tally } from "../harness/histories/workload.ts";
+import type { SeededRandom } from "../harness/random.ts";
 import { CleanupLoad } from "./cleanup-load.ts";
 import type { ChaosCluster } from "./cluster.ts";
 import { Damage } from "./damage.ts";

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import path from "node:path";
-import { PARTITIONS, TOPIC } from "../histories/workload.ts";
+import { PARTITIONS, TOPIC } from "../harness/histories/workload.ts";
 import { verify } from "./cluster.ts";
 import type { Member } from "./member.ts";
 

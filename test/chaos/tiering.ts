@@ -1,12 +1,12 @@
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "#testing/until.ts";
-import type { Islands } from "../../bench/systems/islands.ts";
-import type { Faults } from "../histories/faults.ts";
-import type { S3Server } from "../../bench/systems/s3-server.ts";
-import { startSeaweedFs } from "../../bench/systems/seaweedfs.ts";
-import { LIVENESS } from "../histories/workload.ts";
-import type { SeededRandom } from "../simulation/world/random.ts";
+import type { Islands } from "../harness/systems/islands.ts";
+import type { Faults } from "../harness/histories/faults.ts";
+import type { S3Server } from "../harness/object-store/s3-server.ts";
+import { startSeaweedFs } from "../harness/object-store/seaweedfs.ts";
+import { LIVENESS } from "../harness/histories/workload.ts";
+import type { SeededRandom } from "../harness/random.ts";
 import { type ChaosCluster, ISLANDS } from "./cluster.ts";
 import { tiedToThisProcess } from "./member.ts";
 import { historyReplicas, segmentsIn } from "./stored-replicas.ts";

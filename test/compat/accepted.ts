@@ -3,7 +3,7 @@ import { asWritten } from "../../operator/resources/read.ts";
 import { clusterCases } from "../crds/cases/cluster.ts";
 import { topicCases } from "../crds/cases/topic.ts";
 import { userCases } from "../crds/cases/user.ts";
-import type { Kind } from "../crds/case.ts";
+import type { Kind } from "../harness/kubernetes/case.ts";
 import { objectOf, schemaAsWritten } from "../crds/judge.ts";
 import type { Surface } from "./surface.ts";
 

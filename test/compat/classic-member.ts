@@ -1,5 +1,5 @@
 import type { SeekEntry } from "kafkajs";
-import type { Kafka } from "../e2e/kafkajs.ts";
+import type { Kafka } from "../harness/clients/kafkajs.ts";
 
 /**
  * Joins a classic group, commits offsets and leaves. kafkajs's `admin.setOffsets` commits by a seek, and returns after

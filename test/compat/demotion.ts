@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { releasedCheckout } from "#testing/checkout.ts";
 import { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { NEWEST_RELEASE } from "./releases.ts";
+import { NEWEST_RELEASE } from "../harness/releases.ts";
 import { RollingCluster } from "./rolling-cluster.ts";
 
 /* Part of `make compat-roll`: upgrades and rollbacks while a broker is demoted. */

@@ -8,7 +8,7 @@ import { type Kind, type KubernetesObject, kinds } from "../../operator/ports/ku
 import { World } from "../../operator/reconcilers/testing/world.ts";
 import type { ClusterSpec } from "../../operator/resources/cluster.ts";
 import type { Schema } from "../../operator/resources/schema.ts";
-import { RELEASES } from "./releases.ts";
+import { RELEASES } from "../harness/releases.ts";
 
 /*
  * `make compat-listeners`: each release's reconcilers take over the objects of a Cluster with cluster-ip and tlsroute

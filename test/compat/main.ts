@@ -4,7 +4,7 @@ import { parseArgs } from "node:util";
 import { answerSurface } from "./answers.ts";
 import { codeSurfaces } from "./code-surface.ts";
 import { intended } from "./intended.ts";
-import { RELEASES } from "./releases.ts";
+import { RELEASES } from "../harness/releases.ts";
 import { complaints, type Difference, differences, type Surface } from "./surface.ts";
 
 /*

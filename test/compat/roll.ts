@@ -1,8 +1,8 @@
 import { isDeepStrictEqual, parseArgs } from "node:util";
 import type { Admin } from "kafkajs";
 import { until } from "#testing/until.ts";
-import { Kafka, logLevel } from "../e2e/kafkajs.ts";
-import { Lane } from "../e2e/lane.ts";
+import { Kafka, logLevel } from "../harness/clients/kafkajs.ts";
+import { Lane } from "../harness/clients/lane.ts";
 import { releasedCheckout } from "#testing/checkout.ts";
 import { churn, CHURN_CONFIG } from "./churn.ts";
 import { commitAsMember } from "./classic-member.ts";
@@ -10,7 +10,7 @@ import { GroupMember } from "./group-member.ts";
 import { IdleShareGroup } from "./idle-share-group.ts";
 import { MigrationLoad, supportsMigration } from "./migration-load.ts";
 import { refusalOfPodOptions } from "./pods.ts";
-import { NEWEST_RELEASE } from "./releases.ts";
+import { NEWEST_RELEASE } from "../harness/releases.ts";
 import { RollingCluster } from "./rolling-cluster.ts";
 import { finishTieredLoad, STORE_CONFIG, startTieredLoad, supportsStore } from "./tiered-load.ts";
 

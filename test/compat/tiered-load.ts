@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import path from "node:path";
 import type { Admin } from "kafkajs";
 import { until } from "#testing/until.ts";
-import { Lane } from "../e2e/lane.ts";
+import { Lane } from "../harness/clients/lane.ts";
 import { type RollingCluster } from "./rolling-cluster.ts";
 
 const TOPIC = "tiered";

@@ -1,6 +1,6 @@
-import type { Subject } from "./access.ts";
+import type { Subject } from "../harness/clients/access.ts";
 import type { Feature } from "./features/feature.ts";
-import type { Installed } from "./install.ts";
+import type { Installed } from "../harness/clients/install.ts";
 
 /** A client library, or a program that speaks Kafka: how it is had, and what it lacks by itself. */
 export interface Client extends Subject {

@@ -1,5 +1,5 @@
-import type { Subject } from "./access.ts";
-import { nameOf } from "./cell.ts";
+import type { Subject } from "../harness/clients/access.ts";
+import { nameOf } from "../harness/clients/cell.ts";
 import type { Client } from "./client.ts";
 import { accessTools } from "./features/access-tools.ts";
 import { connect } from "./features/connect.ts";
@@ -25,7 +25,7 @@ import {
   ofTheProject,
   python,
   rskafka,
-} from "./installers.ts";
+} from "../harness/clients/installers.ts";
 
 const noPlugin = "it needs a third-party plugin for the codec";
 const noCooperation = "it has no cooperative assignor";

@@ -6,16 +6,16 @@
  * `--features` take names with commas: then the page is not written, nor with `--ci`, which runs a part that takes
  * minutes and in which every cell has to work.
  */
-import { type Cell, nameOf, oneLine } from "./cell.ts";
+import { type Cell, nameOf, oneLine } from "../harness/clients/cell.ts";
 import type { Client } from "./client.ts";
 import { clients, clientsThatLogIn, reader } from "./clients.ts";
-import { Cluster } from "./cluster.ts";
-import { Driver } from "./driver.ts";
+import { Cluster } from "../harness/clients/cluster.ts";
+import { Driver } from "../harness/clients/driver.ts";
 import type { Bench, Feature, Peer } from "./features/feature.ts";
 import { followerFetching, RACK_AWARE } from "./features/follower-fetching.ts";
 import { keyOf, lostSince, page, partOf, type Results } from "./page.ts";
 import { publishResults, readResults } from "./summary.ts";
-import { killStarted } from "./program.ts";
+import { killStarted } from "../harness/program.ts";
 import { featuresOf, type Selection, selectionOf } from "./selection.ts";
 import { unavailable } from "./unavailable.ts";
 

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "@jest/globals";
-import type { Cell } from "./cell.ts";
+import type { Cell } from "../harness/clients/cell.ts";
 import type { Client } from "./client.ts";
 import type { Feature } from "./features/feature.ts";
 import { lostSince, page, partOf, withTieringPart, worksIn } from "./page.ts";

@@ -1,5 +1,5 @@
-import type { Rights } from "./access.ts";
-import type { Cell } from "./cell.ts";
+import type { Rights } from "../harness/clients/access.ts";
+import type { Cell } from "../harness/clients/cell.ts";
 import type { Client } from "./client.ts";
 import { unavailable } from "./unavailable.ts";
 

@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { oneLine } from "./cell.ts";
+import { oneLine } from "../harness/clients/cell.ts";
 import type { Client } from "./client.ts";
 import type { Feature } from "./features/feature.ts";
 import { features as libraryFeatures } from "./features/features.ts";

@@ -1,5 +1,5 @@
-import type { Access } from "./access.ts";
-import { type Command, Program } from "./program.ts";
+import type { Access } from "../harness/clients/access.ts";
+import { type Command, Program } from "../harness/program.ts";
 
 /** Only ends a driver that hangs. */
 const LIMIT_MS = 240_000;

@@ -3,7 +3,7 @@ import { mkdirSync } from "node:fs";
 import path from "node:path";
 import { AxeBuilder } from "@axe-core/playwright";
 import { type Browser, chromium, type Locator, type Page } from "playwright-core";
-import { chromiumPath } from "../../bench/systems/chromium.ts";
+import { chromiumPath } from "../harness/chromium.ts";
 import type { RunningConsole } from "../../console/server/console-server.ts";
 
 const WIDE = { width: 1440, height: 900 };

@@ -8,7 +8,7 @@ import type { GroupType } from "../../console/api/groups.ts";
 import { encodeSegment } from "../../console/api/path-segment.ts";
 import type { RunningConsole } from "../../console/server/console-server.ts";
 import { expectText, inspect, TestBrowser } from "./browser.ts";
-import { joinGroup } from "./group-members.ts";
+import { joinGroup } from "../harness/clients/group-members.ts";
 import { ConsoleSite } from "./harness.ts";
 
 const MINUTE_MS = 60_000;

@@ -17,7 +17,7 @@ import { type RunningConsole, startConsole } from "../../console/server/console-
 import type { ConsoleOptions } from "../../console/server/options.ts";
 import { accessOf } from "../../package/cluster-credentials.ts";
 import type { Credentials } from "../../package/index.d.cts";
-import { LiveSite } from "../e2e/live-site.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 interface SiteOptions {
   readonly brokers: number;

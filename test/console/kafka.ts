@@ -9,7 +9,7 @@ import path from "node:path";
 import type { Locator, Page } from "playwright-core";
 import { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { javaArguments, kafkaJars } from "../../bench/systems/jars.ts";
+import { javaArguments, kafkaJars } from "../harness/systems/jars.ts";
 import { produce } from "#protocol/apis/00-produce.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import type { BrokerAccess } from "../../client/access.ts";
@@ -18,9 +18,9 @@ import { alterConfigs, configsOf } from "../../client/admin/config-requests.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
 import { commitOffsets } from "../../client/group-offsets.ts";
 import { directDial } from "../../client/network/dial.ts";
-import { KafkaNode } from "../conformance/kafka-node.ts";
+import { KafkaNode } from "../harness/clients/kafka-node.ts";
 import { expectText, TestBrowser } from "./browser.ts";
-import { joinGroup } from "./group-members.ts";
+import { joinGroup } from "../harness/clients/group-members.ts";
 
 interface Setting {
   readonly node: KafkaNode;

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
-import { linesOf } from "../e2e/live-site.ts";
+import { linesOf } from "../harness/live-site.ts";
 import { expectText, inspect, TestBrowser } from "./browser.ts";
 import { ConsoleSite } from "./harness.ts";
 

@@ -1,5 +1,5 @@
 import type { OidcOptions } from "../../console/server/options.ts";
-import { AUDIENCE, CLIENT, type TestIssuer } from "../oidc/issuer.ts";
+import { AUDIENCE, CLIENT, type TestIssuer } from "../harness/oidc/issuer.ts";
 
 /** Single sign-on at the test issuer, for a console at `url`. */
 export const oidcOptionsFor = (issuer: TestIssuer, url: string): OidcOptions => ({

@@ -22,8 +22,8 @@ import type { OidcOptions } from "../../console/server/options.ts";
 import { claimsOf } from "../../console/server/sessions/identity.ts";
 import { ConsoleClient, type Reply } from "../../console/server/testing/console-client.ts";
 import { endless, IDLE_TIMEOUT_MS, TestConsoles, testRoute } from "../../console/server/testing/test-consoles.ts";
-import { authorize } from "../oidc/authorize.ts";
-import { CLIENT, TestIssuer } from "../oidc/issuer.ts";
+import { authorize } from "../harness/oidc/authorize.ts";
+import { CLIENT, TestIssuer } from "../harness/oidc/issuer.ts";
 import { oidcOptionsFor } from "./oidc-options.ts";
 
 const CONSOLE_URL = "http://127.0.0.1/";

@@ -1,7 +1,7 @@
 /* A small shop's topics, traffic and consumer groups, for screenshots. */
 import { setTimeout as pause } from "node:timers/promises";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
-import { joinGroup } from "./group-members.ts";
+import { joinGroup } from "../harness/clients/group-members.ts";
 import type { ConsoleSite, TestRecord } from "./harness.ts";
 
 export const SHOP_TOPICS = {

@@ -5,7 +5,7 @@ import type { Page } from "playwright-core";
 import { until } from "#testing/until.ts";
 import { storeAcls } from "../../client/admin/acl-requests.ts";
 import { ConsoleClient } from "../../console/server/testing/console-client.ts";
-import { AUDIENCE, TestIssuer } from "../oidc/issuer.ts";
+import { AUDIENCE, TestIssuer } from "../harness/oidc/issuer.ts";
 import { expectText, inspect, TestBrowser } from "./browser.ts";
 import { ConsoleSite } from "./harness.ts";
 import { oidcOptionsFor } from "./oidc-options.ts";

@@ -2,14 +2,15 @@
 import { readFileSync, symlinkSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
-import { ENGINE, engine } from "../docker/client.ts";
-import { outputOf } from "../docker/command.ts";
-import { withEngine } from "../docker/harness.ts";
-import { describeMachine, nowMs, sleep } from "../../bench/measurement/machine.ts";
-import { summarise } from "../../bench/measurement/statistics.ts";
-import { requiredJars, root } from "../../bench/systems/jars.ts";
-import { kafkaSystem } from "../../bench/systems/kafka-system.ts";
-import { untilUsable } from "../../bench/systems/system.ts";
+import { ENGINE, engine } from "../harness/docker/client.ts";
+import { outputOf } from "../harness/docker/command.ts";
+import { withEngine } from "../harness/docker/harness.ts";
+import { describeMachine, nowMs, sleep } from "../harness/measurement/machine.ts";
+import { summarise } from "../harness/measurement/statistics.ts";
+import { root } from "../harness/root.ts";
+import { requiredJars } from "../harness/systems/jars.ts";
+import { kafkaSystem } from "../harness/systems/kafka-system.ts";
+import { untilUsable } from "../harness/systems/system.ts";
 
 const IMAGE = "localhost/tidemark:bench";
 const USAGE = "usage: node bench/main.ts container [--rounds 3] [--idle-seconds 5]";

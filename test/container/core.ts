@@ -1,8 +1,18 @@
 import assert from "node:assert/strict";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
-import { logLine } from "../docker/client.ts";
-import { PREFIX } from "../docker/harness.ts";
-import { inCluster, inPeer, NETWORK, onHost, ROOT, type Scenario, start, stop, whenHealthy } from "./containers.ts";
+import { logLine } from "../harness/docker/client.ts";
+import { PREFIX } from "../harness/docker/harness.ts";
+import {
+  inCluster,
+  inPeer,
+  NETWORK,
+  onHost,
+  type Scenario,
+  start,
+  stop,
+  whenHealthy,
+} from "../harness/docker/containers.ts";
+import { root } from "../harness/root.ts";
 
 const HOST = "localhost:9092";
 
@@ -34,7 +44,7 @@ export const core: Scenario = {
     assert.equal(await onHost(register, { input: '"string"' }), "registered as events-value version 1, id 1");
     await stop();
 
-    await start(`${published} --network ${NETWORK} -v ${ROOT}/examples/compose/topics.yaml:/etc/tidemark/topics.yaml:ro
+    await start(`${published} --network ${NETWORK} -v ${root}/examples/compose/topics.yaml:/etc/tidemark/topics.yaml:ro
       -e KAFKA_LISTENERS=HOST://:9092,DOCKER://:19092,CONTROLLER://:9093 -e KAFKA_NODE_ID=1
       -e KAFKA_ADVERTISED_LISTENERS=HOST://${HOST},DOCKER://kafka:19092`);
     await logLine("kafka", /without effect: listener CONTROLLER, KAFKA_NODE_ID$/m);

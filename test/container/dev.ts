@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { ENGINE, engine, logLine, logsOf } from "../docker/client.ts";
-import { outcomeOf } from "../docker/command.ts";
-import { DEV_IMAGE, NETWORK, onHost, type Scenario, stop, words } from "./containers.ts";
+import { ENGINE, engine, logLine, logsOf } from "../harness/docker/client.ts";
+import { outcomeOf } from "../harness/docker/command.ts";
+import { DEV_IMAGE, NETWORK, onHost, type Scenario, stop, words } from "../harness/docker/containers.ts";
 
 const STARTER = "/tmp/start.sh";
 

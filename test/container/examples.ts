@@ -4,17 +4,18 @@ import { spawn } from "node:child_process";
 import { cpSync, existsSync } from "node:fs";
 import path from "node:path";
 import { until } from "#testing/until.ts";
-import { ENGINE, logLine, logsOf } from "../docker/client.ts";
-import { outputOf } from "../docker/command.ts";
-import { PREFIX } from "../docker/harness.ts";
-import { IMAGE, onHost, READY, ROOT, type Scenario, whenHealthy, words } from "./containers.ts";
+import { ENGINE, logLine, logsOf } from "../harness/docker/client.ts";
+import { outputOf } from "../harness/docker/command.ts";
+import { PREFIX } from "../harness/docker/harness.ts";
+import { IMAGE, onHost, READY, type Scenario, whenHealthy, words } from "../harness/docker/containers.ts";
+import { root } from "../harness/root.ts";
 
 const DOWNLOAD_TIMEOUT_MS = 600_000;
 
 export const compose: Scenario = {
   title: "in examples/compose, a service consumes a record from the host, and the record survives `down` and `up`",
   async run() {
-    const options = { cwd: path.join(ROOT, "examples/compose"), env: { TIDEMARK_IMAGE: IMAGE } };
+    const options = { cwd: path.join(root, "examples/compose"), env: { TIDEMARK_IMAGE: IMAGE } };
     const [program, separator] = ENGINE === "podman" ? ["podman-compose", "_"] : ["docker compose", "-"];
     const run = (command: string): Promise<string> => outputOf(words(`${program} -p ${PREFIX} ${command}`), options);
     const containerOf = (service: string): string => [PREFIX, service, 1].join(separator);
@@ -38,7 +39,7 @@ function testcontainers(language: string, steps: { install: string; test: string
     needsDevImage: true,
     async prepare(directory) {
       const cwd = path.join(directory, language);
-      cpSync(path.join(ROOT, "examples/testcontainers", language), cwd, { recursive: true });
+      cpSync(path.join(root, "examples/testcontainers", language), cwd, { recursive: true });
       await outputOf(words(steps.install), { cwd, env: { PATH }, timeoutMs: DOWNLOAD_TIMEOUT_MS });
     },
     async run(directory) {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { ConsoleClient } from "../../console/server/testing/console-client.ts";
-import { ENGINE, engine, logLine, logsOf } from "../docker/client.ts";
-import { outcomeOf } from "../docker/command.ts";
-import { PREFIX } from "../docker/harness.ts";
+import { ENGINE, engine, logLine, logsOf } from "../harness/docker/client.ts";
+import { outcomeOf } from "../harness/docker/command.ts";
+import { PREFIX } from "../harness/docker/harness.ts";
 import {
   IMAGE,
   inCluster,
@@ -11,13 +11,13 @@ import {
   isHealthy,
   NETWORK,
   onHost,
-  ROOT,
   type Scenario,
   start,
   stop,
   whenHealthy,
   words,
-} from "./containers.ts";
+} from "../harness/docker/containers.ts";
+import { root } from "../harness/root.ts";
 
 const USER = `apiVersion: tidemark.dev/v1alpha1
 kind: User
@@ -32,7 +32,7 @@ export const secure: Scenario = {
   async run(directory) {
     writeFileSync(`${directory}/user.yaml`, USER);
     const options = `-p 9092:9092 --network ${NETWORK} -v ${directory}/user.yaml:/etc/tidemark/user.yaml
-      -v ${ROOT}/examples/compose/topics.yaml:/etc/tidemark/topics.yaml:ro
+      -v ${root}/examples/compose/topics.yaml:/etc/tidemark/topics.yaml:ro
       -e KAFKA_ADVERTISED_LISTENERS=HOST://localhost:9092,DOCKER://kafka:19092`;
     await start(options, "--secure");
     await whenHealthy("kafka");

@@ -2,7 +2,7 @@ import { globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
 import { VERSION } from "#adapters/version.ts";
-import { ROOT } from "./containers.ts";
+import { root } from "../harness/root.ts";
 
 test("the container guide and the examples name the image that `make image` builds", () => {
   const patterns = [
@@ -10,7 +10,7 @@ test("the container guide and the examples name the image that `make image` buil
     "docs/get-started/container.md",
     "examples/{compose,testcontainers}/**/*.{yaml,ts,java}",
   ];
-  const files = globSync(patterns, { cwd: ROOT, exclude: ["**/node_modules"] });
-  const text = files.map((file) => readFileSync(path.join(ROOT, file), "utf8")).join("\n");
+  const files = globSync(patterns, { cwd: root, exclude: ["**/node_modules"] });
+  const text = files.map((file) => readFileSync(path.join(root, file), "utf8")).join("\n");
   expect([...new Set(text.match(/local\/tidemark:[\d.]+/g))]).toEqual([`local/tidemark:${VERSION}`]);
 });

@@ -1,9 +1,10 @@
 /* Builds the image and runs it in a container engine: `node test/container/main.ts [SCENARIO… | features]`. */
 import path from "node:path";
-import { ENGINE, engine } from "../docker/client.ts";
-import { outputOf } from "../docker/command.ts";
-import { withEngine } from "../docker/harness.ts";
-import { DEV_IMAGE, IMAGE, NETWORK, ROOT, type Scenario } from "./containers.ts";
+import { ENGINE, engine } from "../harness/docker/client.ts";
+import { outputOf } from "../harness/docker/command.ts";
+import { withEngine } from "../harness/docker/harness.ts";
+import { DEV_IMAGE, IMAGE, NETWORK, type Scenario } from "../harness/docker/containers.ts";
+import { root } from "../harness/root.ts";
 import { core } from "./core.ts";
 import { dev } from "./dev.ts";
 import * as examples from "./examples.ts";
@@ -34,7 +35,7 @@ const archiveOf = (directory: string, variant: string): string => path.join(dire
 await withEngine({
   async prepare(directory) {
     for (const [variant, image] of images) {
-      const build = [path.join(ROOT, "tools/image/build.ts"), archiveOf(directory, variant), image];
+      const build = [path.join(root, "tools/image/build.ts"), archiveOf(directory, variant), image];
       await step(`the ${variant} image builds`, () => outputOf([process.execPath, ...build, "--variant", variant]));
     }
     for (const scenario of selected) await scenario.prepare?.(directory);

@@ -5,10 +5,11 @@ import { once } from "node:events";
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { until } from "#testing/until.ts";
-import { ENGINE } from "../docker/client.ts";
-import { outputOf } from "../docker/command.ts";
-import { addTestImage, reject, removeTestContainers } from "../docker/harness.ts";
-import { READY, ROOT, type Scenario } from "./containers.ts";
+import { ENGINE } from "../harness/docker/client.ts";
+import { outputOf } from "../harness/docker/command.ts";
+import { addTestImage, reject, removeTestContainers } from "../harness/docker/harness.ts";
+import { READY, type Scenario } from "../harness/docker/containers.ts";
+import { root } from "../harness/root.ts";
 import { blocksToRun, type Command, PAGES } from "./printed-commands.ts";
 
 /** What the pages' commands create in a checkout. */
@@ -26,8 +27,8 @@ interface Shell {
 function shellIn(directory: string, name: string): Shell {
   const cwd = path.join(directory, name);
   mkdirSync(cwd);
-  for (const entry of readdirSync(ROOT).filter((one) => !CREATED.includes(one))) {
-    symlinkSync(path.join(ROOT, entry), path.join(cwd, entry));
+  for (const entry of readdirSync(root).filter((one) => !CREATED.includes(one))) {
+    symlinkSync(path.join(root, entry), path.join(cwd, entry));
   }
   // Each command gets a new Bash, which reads the variables of the earlier commands from BASH_ENV.
   const env = { BASH_ENV: `${cwd}.variables`, npm_config_cache: path.join(directory, "npm") };

@@ -4,7 +4,7 @@ import type {
   Restriction,
 } from "../../operator/reconcilers/cluster/volumes/testing/simulated-admission.ts";
 import type { ClusterSpec } from "../../operator/resources/cluster.ts";
-import { SeededRandom } from "../simulation/world/random.ts";
+import { SeededRandom } from "../harness/random.ts";
 
 /** Values that the API server accepts, and that cannot work. */
 export const MISTYPED = {

@@ -1,4 +1,4 @@
-import type { Value } from "./case.ts";
+import type { Value } from "../harness/kubernetes/case.ts";
 
 /** Specs and statuses with every field there is; a field that is missing here fails the tests of limits. */
 const selector = {

@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
-import { CRDS_FOLDER, crdFiles, madeFiles, policyFile } from "./files.ts";
+import { crdFiles, CRDS_FOLDER, policyFile } from "../harness/kubernetes/crd-files.ts";
+import { madeFiles } from "./files.ts";
 import { DESCRIBED_SUBFIELDS } from "./kubernetes-fields.ts";
 import { referencePage } from "./reference.ts";
 

@@ -5,9 +5,9 @@ import { asWritten } from "../../operator/resources/read.ts";
 import type { Schema } from "../../operator/resources/schema.ts";
 import { topicSchema } from "../../operator/resources/topic.ts";
 import { userSchema } from "../../operator/resources/user.ts";
-import type { Answer, ApiServer } from "./api-server.ts";
-import type { CreateCase, Kind, StatusCase, UpdateCase, Value } from "./case.ts";
-import { messageOf, pathOf } from "./installed.ts";
+import type { Answer, ApiServer } from "../harness/kubernetes/api-server.ts";
+import type { CreateCase, Kind, StatusCase, UpdateCase, Value } from "../harness/kubernetes/case.ts";
+import { messageOf, pathOf } from "../harness/kubernetes/installed.ts";
 
 const API_VERSION = "tidemark.dev/v1alpha1";
 const schemas: Readonly<Record<Kind, unknown>> = {

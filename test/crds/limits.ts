@@ -1,5 +1,5 @@
 import type { Schema } from "../../operator/resources/schema.ts";
-import type { Value } from "./case.ts";
+import type { Value } from "../harness/kubernetes/case.ts";
 
 /** One value of a spec or status that lies at a limit of its schema, or just beyond. */
 export interface Limit {

@@ -1,5 +1,5 @@
-import { ApiServer, usesOwnBuild } from "./api-server.ts";
-import { type CreateCase, cluster, type Kind, type StatusCase, topic, user } from "./case.ts";
+import { ApiServer, usesOwnBuild } from "../harness/kubernetes/api-server.ts";
+import { type CreateCase, cluster, type Kind, type StatusCase, topic, user } from "../harness/kubernetes/case.ts";
 import { adapters } from "./cases/adapters.ts";
 import { behaviours } from "./cases/behaviour.ts";
 import { clusterCases } from "./cases/cluster.ts";
@@ -12,7 +12,7 @@ import { topicCases } from "./cases/topic.ts";
 import { updateCases } from "./cases/updates.ts";
 import { userCases, userUpdates } from "./cases/user.ts";
 import { zoneExample } from "./cases/zone-example.ts";
-import { installDefinitions, installPolicy } from "./installed.ts";
+import { installDefinitions, installPolicy } from "../harness/kubernetes/installed.ts";
 import { judgeCreate, judgeStatus, judgeUpdate, stored } from "./judge.ts";
 import { type Notice, ruleRemovals } from "./rules-needed.ts";
 

@@ -1,11 +1,11 @@
 /* Installs the CRDs on the oldest Kubernetes that the chart accepts: CEL's functions and costs vary by version. */
 import { readFileSync } from "node:fs";
 import path from "node:path";
-import { installFromConda } from "../e2e/kubernetes/cluster/from-conda.ts";
-import { cacheFolder } from "../e2e/kubernetes/cluster/settings.ts";
-import { ApiServer } from "./api-server.ts";
+import { installFromConda } from "../harness/kubernetes/from-conda.ts";
+import { cacheFolder } from "../harness/kubernetes/settings.ts";
+import { ApiServer } from "../harness/kubernetes/api-server.ts";
 import { largest } from "./cases/largest.ts";
-import { installDefinitions, installPolicy } from "./installed.ts";
+import { installDefinitions, installPolicy } from "../harness/kubernetes/installed.ts";
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 

@@ -7,7 +7,7 @@ import type { PodOptions } from "../../broker/process/pod-options.ts";
 import { Device, SimulatedDisk } from "../simulation/world/disk.ts";
 import type { SimulatedNetwork } from "../simulation/world/network.ts";
 import type { SimulatedProcess } from "../simulation/world/process.ts";
-import type { SeededRandom } from "../simulation/world/random.ts";
+import type { SeededRandom } from "../harness/random.ts";
 import { Volume } from "../simulation/world/volume.ts";
 import type { Sample } from "./prometheus.ts";
 

@@ -22,7 +22,7 @@ import { CONTROLLERS, type Reconcilers, startReconcilers } from "../../operator/
 import { OPERATOR_SERVICE } from "../../operator/specs/broker-json.ts";
 import type { SimulatedNetwork } from "../simulation/world/network.ts";
 import type { SimulatedProcess } from "../simulation/world/process.ts";
-import type { SeededRandom } from "../simulation/world/random.ts";
+import type { SeededRandom } from "../harness/random.ts";
 import type { SimulatedStore } from "../simulation/world/store.ts";
 import type { Sample } from "./prometheus.ts";
 

@@ -14,7 +14,7 @@ import { configKeyOf } from "../../operator/specs/broker-json.ts";
 import { namesOf } from "../../operator/specs/naming.ts";
 import { SimulatedNetwork } from "../simulation/world/network.ts";
 import { Machine, SimulatedProcess } from "../simulation/world/process.ts";
-import { SeededRandom } from "../simulation/world/random.ts";
+import { SeededRandom } from "../harness/random.ts";
 import { Scheduler } from "../simulation/world/scheduler.ts";
 import { SimulatedStore } from "../simulation/world/store.ts";
 import { BrokerPod, ClaimedVolume } from "./broker-pod.ts";

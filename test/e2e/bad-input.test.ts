@@ -18,7 +18,7 @@ import { incrementalAlterConfigs } from "#protocol/apis/44-incremental-alter-con
 import { decodeResponse, encodeRequest, joined } from "#protocol/frame.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
-import { linesOf, LiveSite } from "./live-site.ts";
+import { linesOf, LiveSite } from "../harness/live-site.ts";
 
 const MEBIBYTE = 1024 * 1024;
 const TOPIC_RESOURCE = 2;

@@ -5,10 +5,10 @@ import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from "@j
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import type { StoreReport } from "../../cli/store/store-report.ts";
-import { sasToken, startAzurite } from "../object-store/azurite.ts";
-import { installFakeGcs, startFakeGcs } from "../object-store/fake-gcs.ts";
+import { sasToken, startAzurite } from "../harness/object-store/azurite.ts";
+import { installFakeGcs, startFakeGcs } from "../harness/object-store/fake-gcs.ts";
 import { type FailingProxy, type Fault, startFailingProxy } from "./failing-proxy.ts";
-import { LiveSite } from "./live-site.ts";
+import { LiveSite } from "../harness/live-site.ts";
 import { leaks } from "./secret-search.ts";
 
 jest.setTimeout(300_000);

@@ -8,7 +8,7 @@ import { timelineOf } from "../../client/admin/timeline.ts";
 import { KafkaClient } from "../../client/kafka-client.ts";
 import type { Connection } from "../../client/network/connection.ts";
 import { addressOf, directDial } from "../../client/network/dial.ts";
-import { linesOf, LiveSite } from "./live-site.ts";
+import { linesOf, LiveSite } from "../harness/live-site.ts";
 
 const CLUSTER = `apiVersion: tidemark.dev/v1alpha1
 kind: Cluster

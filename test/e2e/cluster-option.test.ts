@@ -5,7 +5,7 @@ import path from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "@jest/globals";
 import { Run, type CommandResult } from "#testing/tidemark.ts";
 import { FakeApiServer } from "../../operator/adapters/kubernetes/testing/fake-api-server.ts";
-import { linesOf, LiveSite } from "./live-site.ts";
+import { linesOf, LiveSite } from "../harness/live-site.ts";
 
 const CLUSTERS = "/apis/tidemark.dev/v1alpha1/namespaces/shop/clusters";
 const clusterOf = (more: object = {}, status: object = {}) => ({

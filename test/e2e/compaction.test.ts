@@ -2,8 +2,8 @@ import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
-import { Kafka, logLevel, type Producer } from "./kafkajs.ts";
-import { LiveSite } from "./live-site.ts";
+import { Kafka, logLevel, type Producer } from "../harness/clients/kafkajs.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 jest.setTimeout(180_000);
 

@@ -9,7 +9,7 @@ import {
   hasLogAppendTime,
   hasValidCrc,
 } from "#protocol/records/record-batch.ts";
-import { LiveSite } from "./live-site.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 const TYPES = ["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"] as const;
 const topic = (type: string): string => `---

@@ -1,7 +1,7 @@
 import { cpSync, renameSync } from "node:fs";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
-import { byKey, LiveSite, linesOf } from "./live-site.ts";
+import { byKey, LiveSite, linesOf } from "../harness/live-site.ts";
 
 let original: LiveSite;
 let copy: LiveSite;

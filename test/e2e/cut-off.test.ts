@@ -7,9 +7,9 @@ import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import type { PartitionStatus } from "#contract/controller-status.ts";
 import { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { type IslandCluster, startOnIslands } from "../../bench/systems/island-system.ts";
-import { Islands } from "../../bench/systems/islands.ts";
-import { makeTopic } from "../../bench/systems/system.ts";
+import { type IslandCluster, startOnIslands } from "../harness/systems/island-system.ts";
+import { Islands } from "../harness/systems/islands.ts";
+import { makeTopic } from "../harness/systems/system.ts";
 import { controllerStatus } from "../../cli/local/controller-client.ts";
 
 const TOPIC = "written";

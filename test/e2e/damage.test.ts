@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
-import { LiveSite, linesOf } from "./live-site.ts";
+import { LiveSite, linesOf } from "../harness/live-site.ts";
 
 let site: LiveSite;
 

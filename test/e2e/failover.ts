@@ -3,8 +3,8 @@ import { Kafka, logLevel } from "kafkajs";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
-import { Lane } from "./lane.ts";
-import { LiveSite } from "./live-site.ts";
+import { Lane } from "../harness/clients/lane.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 /*
  * Processes are killed, frozen and started again while idempotent clients write; afterwards everything acknowledged

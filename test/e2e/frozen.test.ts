@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
-import { byKey, LiveSite, linesOf } from "./live-site.ts";
+import { byKey, LiveSite, linesOf } from "../harness/live-site.ts";
 
 let site: LiveSite;
 

@@ -4,7 +4,7 @@ import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
 import { TokenMaker } from "../../broker/security/testing/token-maker.ts";
-import { LiveSite } from "./live-site.ts";
+import { LiveSite } from "../harness/live-site.ts";
 import { until } from "#testing/until.ts";
 
 const BROKERS = [0, 1];

@@ -2,11 +2,11 @@ import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals
 import { Consumer, stringDeserializers } from "@platformatic/kafka";
 import type { CommandResult } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { committedOffsets } from "./admin-offsets.ts";
-import { type Consumer as ClassicConsumer, Kafka, logLevel } from "./kafkajs.ts";
+import { committedOffsets } from "../harness/clients/admin-offsets.ts";
+import { type Consumer as ClassicConsumer, Kafka, logLevel } from "../harness/clients/kafkajs.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { partitionFor } from "../../broker/groups/coordinator.ts";
-import { LiveSite } from "./live-site.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 jest.setTimeout(180_000);
 

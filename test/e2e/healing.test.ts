@@ -3,7 +3,7 @@ import path from "node:path";
 import { afterAll, expect, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
 import { until } from "#testing/until.ts";
-import { byKey, LiveSite, linesOf } from "./live-site.ts";
+import { byKey, LiveSite, linesOf } from "../harness/live-site.ts";
 
 const RESOURCES = `apiVersion: tidemark.dev/v1alpha1
 kind: Cluster

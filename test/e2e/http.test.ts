@@ -6,7 +6,7 @@ import { Kafka, logLevel } from "kafkajs";
 import { until } from "#testing/until.ts";
 import { partitionOfKey } from "../../broker/http/api/produce/partitioner.ts";
 import { curl, events, eventsIn, get, lineIn, lines, post, produce } from "./http-client.ts";
-import { LiveSite } from "./live-site.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 const PARTITIONS = 4;
 const NDJSON = "application/x-ndjson";

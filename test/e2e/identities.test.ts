@@ -6,7 +6,7 @@ import { authorityOf, thisHour } from "#adapters/tls/testing/certificates.ts";
 import { Producer, stringSerializers } from "@platformatic/kafka";
 import { Kafka, type KafkaConfig, logLevel } from "kafkajs";
 import { TokenMaker } from "../../broker/security/testing/token-maker.ts";
-import { LiveSite } from "./live-site.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 let site: LiveSite;
 

@@ -1,7 +1,7 @@
 import { createRequire } from "node:module";
 import { setImmediate as turn } from "node:timers/promises";
 import { expect, test } from "@jest/globals";
-import { Kafka, logLevel } from "./kafkajs.ts";
+import { Kafka, logLevel } from "../harness/clients/kafkajs.ts";
 
 const Runner = createRequire(import.meta.url)("kafkajs/src/consumer/runner.js");
 

@@ -2,7 +2,7 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
-import { LimitedBroker } from "../../bench/limits/limited-broker.ts";
+import { LimitedBroker } from "../harness/limits/limited-broker.ts";
 
 test("a broker with the default pod's heap responds to large requests of every API and route", async () => {
   const broker = await LimitedBroker.start(mkdtempSync(path.join(tmpdir(), "tidemark-limits-")));

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
-import { byKey, LiveSite, linesOf } from "./live-site.ts";
+import { byKey, LiveSite, linesOf } from "../harness/live-site.ts";
 
 let site: LiveSite;
 

@@ -20,7 +20,7 @@ import { requestDeletion, requestPartitions, requestTopic } from "../../client/a
 import { deleteCredentials, storePassword } from "../../client/admin/user-requests.ts";
 import { nodePorts } from "../../client/network/node-ports.ts";
 import type { ClientPorts } from "../../client/ports.ts";
-import { LiveSite, untilCoordinatorIsReady } from "./live-site.ts";
+import { LiveSite, untilCoordinatorIsReady } from "../harness/live-site.ts";
 
 const IN_DOUBT = "an earlier attempt of this request may have succeeded";
 const site = new LiveSite();

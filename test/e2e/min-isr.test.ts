@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { linesOf, LiveSite } from "./live-site.ts";
+import { linesOf, LiveSite } from "../harness/live-site.ts";
 
 const topic = (name: string, minIsr: number): string => `---
 apiVersion: tidemark.dev/v1alpha1

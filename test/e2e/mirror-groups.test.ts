@@ -17,7 +17,7 @@ import { GroupCopier } from "../../mirror/groups/group-copier.ts";
 import { planReturns, returnGroup } from "../../mirror/groups/group-return.ts";
 import type { GroupClusters } from "../../mirror/groups/logs.ts";
 import { plainCommits } from "../../mirror/groups/offset-requests.ts";
-import { LiveSite, linesOf, untilCoordinatorIsReady } from "./live-site.ts";
+import { LiveSite, linesOf, untilCoordinatorIsReady } from "../harness/live-site.ts";
 
 jest.setTimeout(120_000);
 

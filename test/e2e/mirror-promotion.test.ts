@@ -17,7 +17,7 @@ import { type Committed, commitOffsets, fetchOffsets } from "../../client/group-
 import type { Connection } from "../../client/network/connection.ts";
 import { RegistryApi } from "../../client/schemas/registry/registry-api.ts";
 import { RegistrySession } from "../../client/schemas/registry/registry-session.ts";
-import { LiveSite, linesOf } from "./live-site.ts";
+import { LiveSite, linesOf } from "../harness/live-site.ts";
 
 jest.setTimeout(120_000);
 

@@ -10,7 +10,7 @@ import { requestTopic } from "../../client/admin/topic-requests.ts";
 import { RegistryApi } from "../../client/schemas/registry/registry-api.ts";
 import { RegistrySession } from "../../client/schemas/registry/registry-session.ts";
 import { isInShard } from "../../mirror/settings.ts";
-import { LiveSite, linesOf } from "./live-site.ts";
+import { LiveSite, linesOf } from "../harness/live-site.ts";
 
 jest.setTimeout(120_000);
 

@@ -9,7 +9,7 @@ import { mirrorReport } from "../../client/admin/mirror-reports.ts";
 import { advanceMirrors } from "../../client/admin/mirror-requests.ts";
 import { mirrorStatus } from "../../client/admin/mirror-status.ts";
 import { requestTopic } from "../../client/admin/topic-requests.ts";
-import { LiveSite, linesOf, untilCoordinatorIsReady } from "./live-site.ts";
+import { LiveSite, linesOf, untilCoordinatorIsReady } from "../harness/live-site.ts";
 
 jest.setTimeout(120_000);
 

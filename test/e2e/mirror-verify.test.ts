@@ -18,7 +18,7 @@ import { requestDeletion, requestPartitions, requestTopic } from "../../client/a
 import { RegistryApi } from "../../client/schemas/registry/registry-api.ts";
 import { RegistrySession } from "../../client/schemas/registry/registry-session.ts";
 import { type VerifyResult, verifyMirror } from "../../mirror/verify/verify.ts";
-import { LiveSite, linesOf, untilCoordinatorIsReady } from "./live-site.ts";
+import { LiveSite, linesOf, untilCoordinatorIsReady } from "../harness/live-site.ts";
 
 jest.setTimeout(180_000);
 

@@ -11,7 +11,7 @@ import { failMirrors } from "../../client/admin/mirror-requests.ts";
 import { type MirroredTopic, mirrorStatus } from "../../client/admin/mirror-status.ts";
 import { createTopics } from "#protocol/apis/19-create-topics.ts";
 import { directDial } from "../../client/network/dial.ts";
-import { LiveSite, linesOf } from "./live-site.ts";
+import { LiveSite, linesOf } from "../harness/live-site.ts";
 
 jest.setTimeout(120_000);
 

@@ -5,7 +5,7 @@ import { brokerId } from "#base/ids.ts";
 import { until } from "#testing/until.ts";
 import { controllerOf } from "../../cli/client/running.ts";
 import { requestController } from "../../cli/local/controller-client.ts";
-import { byKey, LiveSite, linesOf } from "./live-site.ts";
+import { byKey, LiveSite, linesOf } from "../harness/live-site.ts";
 
 jest.setTimeout(180_000);
 

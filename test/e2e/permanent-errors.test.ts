@@ -3,7 +3,7 @@ import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "@jest/globals";
 import { withAdmin } from "../../cli/client/with-admin.ts";
 import { FakeApiServer } from "../../operator/adapters/kubernetes/testing/fake-api-server.ts";
-import { LiveSite } from "./live-site.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 const CLUSTER = `apiVersion: tidemark.dev/v1alpha1
 kind: Cluster

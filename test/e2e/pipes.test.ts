@@ -5,7 +5,7 @@ import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { type Run, type CommandResult } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { partitionFor } from "../../broker/groups/coordinator.ts";
-import { LiveSite } from "./live-site.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 jest.setTimeout(180_000);
 

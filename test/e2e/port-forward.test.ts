@@ -14,7 +14,7 @@ import { KafkaClient } from "../../client/kafka-client.ts";
 import { addressOf, directDial } from "../../client/network/dial.ts";
 import { authenticate } from "../../client/network/sasl.ts";
 import { FakeApiServer } from "../../operator/adapters/kubernetes/testing/fake-api-server.ts";
-import { linesOf, LiveSite } from "./live-site.ts";
+import { linesOf, LiveSite } from "../harness/live-site.ts";
 
 const CLUSTER_PATH = "/apis/tidemark.dev/v1alpha1/namespaces/n/clusters/shop";
 const CA_PATH = "/api/v1/namespaces/n/configmaps/shop-ca";

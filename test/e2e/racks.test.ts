@@ -5,11 +5,11 @@ import { Admin } from "@platformatic/kafka";
 import { afterAll, beforeAll, expect, test } from "@jest/globals";
 import { isOnPath } from "#testing/system-packages.ts";
 import { until } from "#testing/until.ts";
-import { type Consumer, Kafka, logLevel } from "./kafkajs.ts";
+import { type Consumer, Kafka, logLevel } from "../harness/clients/kafkajs.ts";
 import type { BrokerId } from "#base/ids.ts";
 import { controllerAdmin } from "../../cli/local/controller-client.ts";
 import { controllerOf } from "../../cli/client/running.ts";
-import { linesOf, LiveSite } from "./live-site.ts";
+import { linesOf, LiveSite } from "../harness/live-site.ts";
 
 const RESOURCES = `apiVersion: tidemark.dev/v1alpha1
 kind: Cluster

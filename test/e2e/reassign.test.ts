@@ -3,7 +3,7 @@ import path from "node:path";
 import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
 import type { CommandResult } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { byKey, linesOf, LiveSite } from "./live-site.ts";
+import { byKey, linesOf, LiveSite } from "../harness/live-site.ts";
 
 jest.setTimeout(180_000);
 

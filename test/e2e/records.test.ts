@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, beforeAll, expect, jest, test } from "@jest/globals";
-import { LiveSite } from "./live-site.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 jest.setTimeout(120_000);
 

@@ -4,7 +4,7 @@ import { afterAll, expect, test } from "@jest/globals";
 import { stringify } from "yaml";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { byKey, linesOf, LiveSite } from "./live-site.ts";
+import { byKey, linesOf, LiveSite } from "../harness/live-site.ts";
 
 const site = new LiveSite();
 const file = path.join(site.folder, "cluster.yaml");

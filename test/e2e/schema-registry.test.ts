@@ -3,7 +3,7 @@ import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "@jest/globals";
 import { SCHEMAS_TOPIC } from "#contract/internal-topics.ts";
 import { until } from "#testing/until.ts";
-import { LiveSite } from "./live-site.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 const CLUSTER = `apiVersion: tidemark.dev/v1alpha1
 kind: Cluster

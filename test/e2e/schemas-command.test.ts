@@ -9,7 +9,7 @@ import { RegistrySession } from "../../client/schemas/registry/registry-session.
 import { readSnapshot } from "../../client/schemas/registry/snapshot.ts";
 import { FakeApiServer } from "../../operator/adapters/kubernetes/testing/fake-api-server.ts";
 import { namesOf } from "../../operator/specs/naming.ts";
-import { LiveSite } from "./live-site.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 jest.setTimeout(120_000);
 

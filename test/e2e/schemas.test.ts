@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "@jest/globals";
 import { FakeRegistry, withSchemaId } from "../../client/schemas/testing/fake-registry.ts";
-import { LiveSite } from "./live-site.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 const site = new LiveSite();
 let registry: FakeRegistry;

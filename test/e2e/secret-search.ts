@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
-import type { LiveSite } from "./live-site.ts";
+import type { LiveSite } from "../harness/live-site.ts";
 
 type Texts = Readonly<Record<string, string>>;
 

@@ -9,7 +9,7 @@ import { propertiesIn } from "#contract/client-properties.ts";
 import { Kafka, logLevel } from "kafkajs";
 import { until } from "#testing/until.ts";
 import { writeSecretFile } from "../../cli/local/files.ts";
-import { byKey, linesOf, LiveSite } from "./live-site.ts";
+import { byKey, linesOf, LiveSite } from "../harness/live-site.ts";
 
 jest.setTimeout(240_000);
 

@@ -3,7 +3,7 @@ import path from "node:path";
 import { afterAll, expect, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
 import { until } from "#testing/until.ts";
-import { LiveSite } from "./live-site.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 const site = new LiveSite();
 afterAll(() => site.dispose());

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, jest, test } from "@jest/globals";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { LiveSite, linesOf } from "./live-site.ts";
+import { LiveSite, linesOf } from "../harness/live-site.ts";
 
 /* The steps of docs/how-to/standby.md. The tests build on each other. */
 

@@ -4,7 +4,7 @@ import path from "node:path";
 import { afterAll, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
 import { SCRATCH_DIRECTORY } from "../../broker/remote/scratch-directory.ts";
-import { LiveSite } from "./live-site.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 const KEYS = 1000;
 const root = mkdtempSync(path.join(tmpdir(), "tidemark-tiered-compaction-"));

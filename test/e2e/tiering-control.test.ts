@@ -4,7 +4,7 @@ import path from "node:path";
 import { afterEach, expect, test } from "@jest/globals";
 import type { TopicTiering } from "#contract/tiering.ts";
 import { until } from "#testing/until.ts";
-import { LiveSite, linesOf } from "./live-site.ts";
+import { LiveSite, linesOf } from "../harness/live-site.ts";
 
 const sites: LiveSite[] = [];
 const stores: string[] = [];

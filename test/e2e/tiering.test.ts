@@ -4,9 +4,9 @@ import path from "node:path";
 import { afterAll, afterEach, beforeAll, expect, jest, test } from "@jest/globals";
 import { openObjectStore } from "#adapters/object-store/open-store.ts";
 import { until } from "#testing/until.ts";
-import { type S3Server, STORE_ENV } from "../../bench/systems/s3-server.ts";
-import { startTestServer } from "../object-store/test-server.ts";
-import { LiveSite } from "./live-site.ts";
+import { type S3Server, STORE_ENV } from "../harness/object-store/s3-server.ts";
+import { startTestServer } from "../harness/object-store/test-server.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 // Some tests start four clusters.
 jest.setTimeout(300_000);

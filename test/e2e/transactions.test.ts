@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, jest, test } from "@jest/globals";
 import { Kafka, logLevel, type Producer, type Transaction } from "kafkajs";
 import { until } from "#testing/until.ts";
-import { committedOffsets } from "./admin-offsets.ts";
-import { LiveSite } from "./live-site.ts";
+import { committedOffsets } from "../harness/clients/admin-offsets.ts";
+import { LiveSite } from "../harness/live-site.ts";
 
 jest.setTimeout(180_000);
 

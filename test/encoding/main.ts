@@ -5,7 +5,7 @@
 import { spawnSync } from "node:child_process";
 import path from "node:path";
 import { parseArgs } from "node:util";
-import { python } from "../conformance/installers.ts";
+import { python } from "../harness/clients/installers.ts";
 
 const { values } = parseArgs({ options: { seed: { type: "string" }, cases: { type: "string" } } });
 const installed = await python("confluent-python", "confluent-kafka");

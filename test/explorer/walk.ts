@@ -1,5 +1,5 @@
 import { getOrCreate } from "#base/maps.ts";
-import { SeededRandom } from "../simulation/world/random.ts";
+import { SeededRandom } from "../harness/random.ts";
 import { type Bounds, type Budget, FAULTS, WALKED } from "./bounds.ts";
 import { Controller } from "./controller.ts";
 import { History, shrunk } from "./history.ts";

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
 import { sampleCount } from "#testing/sample.ts";
-import { declaredApis, versionsOf } from "../protocol/declared-apis.ts";
+import { declaredApis, versionsOf } from "../harness/protocol/declared-apis.ts";
 import { checkTarget } from "./properties.ts";
 import type { Target } from "./target.ts";
 import { requestTargets } from "./targets/requests.ts";

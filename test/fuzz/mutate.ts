@@ -1,4 +1,4 @@
-import type { SeededRandom } from "../simulation/world/random.ts";
+import type { SeededRandom } from "../harness/random.ts";
 
 /** Limits of integers and varints, which is where lengths and counts go wrong. */
 const EDGE_BYTES = [

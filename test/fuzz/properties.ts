@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { SeededRandom } from "../simulation/world/random.ts";
+import { SeededRandom } from "../harness/random.ts";
 import { mutate } from "./mutate.ts";
 import { comparable, type Target, tryInput } from "./target.ts";
 

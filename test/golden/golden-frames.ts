@@ -2,7 +2,7 @@ import { globSync } from "node:fs";
 import path from "node:path";
 import type { Api } from "#protocol/api.ts";
 import { decodeRequest, decodeResponse, encodeRequest, encodeResponse, joined } from "#protocol/frame.ts";
-import { declaredApis } from "../protocol/declared-apis.ts";
+import { declaredApis } from "../harness/protocol/declared-apis.ts";
 import { readHexFile } from "./hex-file.ts";
 
 /** A frame recorded between a real client and a real Kafka. */

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import path from "node:path";
 import { describe, expect, test } from "@jest/globals";
-import { declaredApis } from "../protocol/declared-apis.ts";
+import { declaredApis } from "../harness/protocol/declared-apis.ts";
 import { decodeLike, goldenFrames, reencode } from "./golden-frames.ts";
 
 const frames = await goldenFrames();

@@ -12,7 +12,7 @@ import { connect, createServer, type Socket } from "node:net";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import type { Api } from "#protocol/api.ts";
-import { declaredApis } from "../protocol/declared-apis.ts";
+import { declaredApis } from "../harness/protocol/declared-apis.ts";
 import { writeHexFile } from "./hex-file.ts";
 
 const LONGEST_BYTES = 4_096;

@@ -7,12 +7,13 @@ import { randomInt } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
-import { Cluster } from "../conformance/cluster.ts";
-import { franzGo } from "../conformance/installers.ts";
-import { killStarted, root } from "../conformance/program.ts";
-import { SeededRandom } from "../simulation/world/random.ts";
-import { clientFaults, processFaults, strike } from "./faults.ts";
-import { CONFIG, judge, PARTITIONS, print, record, TOPIC } from "./workload.ts";
+import { Cluster } from "../harness/clients/cluster.ts";
+import { franzGo } from "../harness/clients/installers.ts";
+import { killStarted } from "../harness/program.ts";
+import { SeededRandom } from "../harness/random.ts";
+import { clientFaults, processFaults, strike } from "../harness/histories/faults.ts";
+import { CONFIG, judge, PARTITIONS, print, record, TOPIC } from "../harness/histories/workload.ts";
+import { root } from "../harness/root.ts";
 
 async function main(): Promise<void> {
   const { values, positionals } = parseArgs({ options: { seed: { type: "string" } }, allowPositionals: true });

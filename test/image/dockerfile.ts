@@ -7,10 +7,10 @@ import { buildImage } from "../../tools/image/build.ts";
 import { architecturesOf, type Builder, type Variant, VARIANTS } from "../../tools/image/builders.ts";
 import { print } from "../../tools/image/commands.ts";
 import { unpackImage } from "../../tools/image/unpack.ts";
-import { ENGINE, engine, logLine } from "../docker/client.ts";
-import { outputOf } from "../docker/command.ts";
-import { withEngine } from "../docker/harness.ts";
-import { whenHealthy } from "../container/containers.ts";
+import { ENGINE, engine, logLine } from "../harness/docker/client.ts";
+import { outputOf } from "../harness/docker/command.ts";
+import { withEngine } from "../harness/docker/harness.ts";
+import { whenHealthy } from "../harness/docker/containers.ts";
 import { writeBaseImage } from "./base-image.ts";
 
 const BASE = "localhost/base:test";

@@ -9,7 +9,7 @@ function isReached(text: string, changed: readonly string[]): boolean {
 test.each([
   ["a/x.test.ts", ""],
   ["package-lock.json", ""],
-  ["b/deleted.ts", 'import { type A } from "../b/deleted.ts";'],
+  ["a/deleted.ts", 'import { type A } from "./deleted.ts";'],
   ["common/base/clock.ts", 'import { a } from "./main.ts";'],
   ["common/base/clock.ts", 'new Worker(new URL("./main.ts", import.meta.url));'],
   ["common/base/clock.ts", 'spawn(node, ["a/main.ts"]);'],

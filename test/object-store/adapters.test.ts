@@ -9,11 +9,11 @@ import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import { probeStore } from "#ports/object-store-probe.ts";
 import { bodyOf } from "../../broker/remote/format/object-body.ts";
-import { type S3Server, STORE_ENV } from "../../bench/systems/s3-server.ts";
-import { startAzurite } from "./azurite.ts";
-import type { Emulator } from "./emulator.ts";
-import { installFakeGcs, startFakeGcs } from "./fake-gcs.ts";
-import { startTestServer } from "./test-server.ts";
+import { type S3Server, STORE_ENV } from "../harness/object-store/s3-server.ts";
+import { startAzurite } from "../harness/object-store/azurite.ts";
+import type { Emulator } from "../harness/object-store/emulator.ts";
+import { installFakeGcs, startFakeGcs } from "../harness/object-store/fake-gcs.ts";
+import { startTestServer } from "../harness/object-store/test-server.ts";
 
 const root = mkdtempSync(path.join(tmpdir(), "tidemark-store-"));
 const PROBE = { clusterId: "cluster", name: "one" };

@@ -4,8 +4,8 @@ import { openObjectStore } from "#adapters/object-store/open-store.ts";
 import { CloudScene, loopbackCertificate } from "#adapters/object-store/testing/cloud-scene.ts";
 import type { TokenEndpoint } from "#adapters/object-store/testing/token-endpoint.ts";
 import { probeStore } from "#ports/object-store-probe.ts";
-import { sasToken, startAzurite } from "./azurite.ts";
-import type { Emulator } from "./emulator.ts";
+import { sasToken, startAzurite } from "../harness/object-store/azurite.ts";
+import type { Emulator } from "../harness/object-store/emulator.ts";
 
 let scene: CloudScene;
 let issuer: TokenEndpoint;

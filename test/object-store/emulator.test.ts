@@ -5,7 +5,7 @@ import { afterAll, expect, jest, test } from "@jest/globals";
 
 const root = mkdtempSync(path.join(tmpdir(), "tidemark-cache-"));
 process.env["TIDEMARK_CACHE"] = path.join(root, "cold");
-const { cached } = await import("./emulator.ts");
+const { cached } = await import("../harness/object-store/emulator.ts");
 afterAll(() => rmSync(root, { recursive: true }));
 
 test("concurrent callers install a program once, also after an installation has failed", async () => {

@@ -6,9 +6,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { Kafka, logLevel } from "kafkajs";
-import { startOnIslands } from "../../bench/systems/island-system.ts";
-import { java, python } from "../conformance/installers.ts";
-import { killStarted } from "../conformance/program.ts";
+import { startOnIslands } from "../harness/systems/island-system.ts";
+import { java, python } from "../harness/clients/installers.ts";
+import { killStarted } from "../harness/program.ts";
 import { type Scene, SCENARIOS } from "./scenarios.ts";
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);

@@ -3,11 +3,11 @@ import type { Admin } from "kafkajs";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { Run } from "#testing/tidemark.ts";
 import { untilWith } from "#testing/until.ts";
-import { HTTP_PORT, type IslandCluster } from "../../bench/systems/island-system.ts";
+import { mustBe } from "../harness/must-be.ts";
+import { HTTP_PORT, type IslandCluster } from "../harness/systems/island-system.ts";
 import { partitionFor } from "../../broker/groups/coordinator.ts";
-import { Driver } from "../conformance/driver.ts";
-import { mustBe } from "../conformance/features/feature.ts";
-import type { Command } from "../conformance/program.ts";
+import { Driver } from "../harness/clients/driver.ts";
+import type { Command } from "../harness/program.ts";
 
 export interface Scene {
   readonly cluster: IslandCluster;

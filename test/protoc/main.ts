@@ -18,8 +18,8 @@ import type { LinkedSchema } from "#schemas/protobuf/schema.ts";
 import { ACCEPTED_UNLIKE_PROTOC, INVALID, REFERENCES, TOLERATED, VALID } from "#schemas/protobuf/testing/examples.ts";
 import { generatedFile, mutatedFile } from "#schemas/protobuf/testing/generated-file.ts";
 import { toleratedViolationOf } from "#schemas/protobuf/validation.ts";
-import { installFromConda } from "../e2e/kubernetes/cluster/from-conda.ts";
-import { cacheFolder } from "../e2e/kubernetes/cluster/settings.ts";
+import { installFromConda } from "../harness/kubernetes/from-conda.ts";
+import { cacheFolder } from "../harness/kubernetes/settings.ts";
 
 const VERSION = "7.35.1";
 const say = (line: string): void => void process.stdout.write(`${line}\n`);

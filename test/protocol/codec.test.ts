@@ -4,9 +4,9 @@ import type { Api } from "#protocol/api.ts";
 import { handlers, interBrokerHandlers } from "../../broker/handlers/table.ts";
 import { decodeRequest, decodeResponse, encodeRequest, encodeResponse, joined } from "#protocol/frame.ts";
 import { sampleOf } from "#testing/sample.ts";
-import { declaredApis, versionsOf } from "./declared-apis.ts";
-import type { Filling } from "./sample-message.ts";
-import { sampleMessage } from "./sample-message.ts";
+import { declaredApis, versionsOf } from "../harness/protocol/declared-apis.ts";
+import type { Filling } from "../harness/protocol/sample-message.ts";
+import { sampleMessage } from "../harness/protocol/sample-message.ts";
 
 const seeds = sampleOf([1, 2, 3, 4, 5, 6, 7, 8]);
 const fillings: readonly Filling[] = ["least", "most", ...seeds];

@@ -10,7 +10,7 @@ import { parseArgs } from "node:util";
 import type { Api } from "#protocol/api.ts";
 import type { AnyField, Shape } from "#protocol/schema.ts";
 import { inRange } from "#protocol/schema.ts";
-import { declaredApis, versionsOf } from "./declared-apis.ts";
+import { declaredApis, versionsOf } from "../harness/protocol/declared-apis.ts";
 import type { KafkaField, KafkaMessage } from "./kafka-definitions.ts";
 import { kafkaDefinitions } from "./kafka-definitions.ts";
 

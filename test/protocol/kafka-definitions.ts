@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import path from "node:path";
-import { kafkaJars } from "../../bench/systems/jars.ts";
+import { kafkaJars } from "../harness/systems/jars.ts";
 import { unzip } from "./zip.ts";
 
 const inJar = /^common\/message\/.*\.json$/;
@@ -34,7 +34,7 @@ export type Definitions =
 
 /**
  * Kafka's message definitions: from `given`, a folder of them or a kafka-clients jar, or else from the release that
- * bench/kafka/pom.xml names.
+ * test/harness/systems/kafka/pom.xml names.
  */
 export async function kafkaDefinitions(given: string | undefined): Promise<Definitions> {
   const source = given === undefined ? await fetchedJar() : { ok: true as const, file: given };

@@ -2,8 +2,8 @@ import { expect, test } from "@jest/globals";
 import { decodeResponse, encodeResponse, joined, SIZE_BYTES } from "#protocol/frame.ts";
 import type { Shape } from "#protocol/schema.ts";
 import { rewrittenResponse } from "../../cli/port-forward/response-rewriting.ts";
-import { declaredApis, versionsOf } from "./declared-apis.ts";
-import { sampleMessage } from "./sample-message.ts";
+import { declaredApis, versionsOf } from "../harness/protocol/declared-apis.ts";
+import { sampleMessage } from "../harness/protocol/sample-message.ts";
 
 const BROKER = 7;
 const ADVERTISED = { host: "orders-broker-7.orders-brokers.shop.svc", port: 9092 };

@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { ControlPlane, withMemory } from "./control-plane.ts";
+import { ControlPlane, withMemory } from "../harness/played-cluster/control-plane.ts";
 import { performLocally } from "./local-run.ts";
 import { type Figure, perform, runs, smallRun } from "./runs.ts";
 

@@ -1,10 +1,17 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { BROKEN, breakages } from "./breakages.ts";
-import type { ControlPlane } from "./control-plane.ts";
-import { CROWD_MEBIBYTES, Crowd } from "./crowd.ts";
-import { PlayedCluster } from "./played-cluster.ts";
-import { applyTopics, timeTopic } from "./topic-resources.ts";
-import { changeIsrs, loseBroker, loseMetadata, loseOperator, restartBrokers, rollOperatorBack } from "./trials.ts";
+import { BROKEN, breakages } from "../harness/played-cluster/breakages.ts";
+import type { ControlPlane } from "../harness/played-cluster/control-plane.ts";
+import { CROWD_MEBIBYTES, Crowd } from "../harness/played-cluster/crowd.ts";
+import { PlayedCluster } from "../harness/played-cluster/played-cluster.ts";
+import { applyTopics, timeTopic } from "../harness/played-cluster/topic-resources.ts";
+import {
+  changeIsrs,
+  loseBroker,
+  loseMetadata,
+  loseOperator,
+  restartBrokers,
+  rollOperatorBack,
+} from "../harness/played-cluster/trials.ts";
 import { writtenBytes } from "./written-bytes.ts";
 
 export interface Figure {

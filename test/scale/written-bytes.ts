@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { KubernetesObject } from "../../operator/ports/kubernetes.ts";
-import { until } from "../e2e/kubernetes/cluster/shell.ts";
-import type { ControlPlane } from "./control-plane.ts";
+import { until } from "../harness/kubernetes/shell.ts";
+import type { ControlPlane } from "../harness/played-cluster/control-plane.ts";
 
 const LIMIT_MS = 120_000;
 

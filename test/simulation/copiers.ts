@@ -10,7 +10,7 @@ import { type Dialect, dialects } from "./clients/transactional-producer.ts";
 import type { CopierPlan } from "./plan.ts";
 import type { SimulatedClient, TopicPlan } from "./workload.ts";
 import type { SimulatedCluster } from "./world/cluster.ts";
-import type { SeededRandom } from "./world/random.ts";
+import type { SeededRandom } from "../harness/random.ts";
 
 /** A transactional id, and who has it now. */
 interface Lane {

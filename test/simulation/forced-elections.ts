@@ -1,6 +1,6 @@
 import type { PartitionFacts } from "./oracle/facts.ts";
 import type { SimulatedCluster } from "./world/cluster.ts";
-import type { SeededRandom } from "./world/random.ts";
+import type { SeededRandom } from "../harness/random.ts";
 
 /** A commit whose outcome the controller never learns reaches the simulated store within this time. */
 const LATE_COMMIT_US = 1_000_000;

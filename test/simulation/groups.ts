@@ -7,7 +7,7 @@ import { LateRepeats } from "./clients/late-repeats.ts";
 import { probeOffsets } from "./clients/offset-probe.ts";
 import type { SimulatedClient, TopicPlan } from "./workload.ts";
 import type { SimulatedCluster } from "./world/cluster.ts";
-import type { SeededRandom } from "./world/random.ts";
+import type { SeededRandom } from "../harness/random.ts";
 
 interface GroupPlan {
   readonly name: string;

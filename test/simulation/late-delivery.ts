@@ -2,7 +2,7 @@ import { KAFKA_PATH } from "#contract/internal-routes.ts";
 import { writeTxnMarkers } from "#protocol/apis/27-write-txn-markers.ts";
 import type { SimulatedCluster } from "./world/cluster.ts";
 import type { Connection } from "./world/network.ts";
-import type { SeededRandom } from "./world/random.ts";
+import type { SeededRandom } from "../harness/random.ts";
 import type { StreamHalf } from "./world/stream.ts";
 
 const TICK_MS = 100;

@@ -2,7 +2,7 @@ import { forceElections } from "./forced-elections.ts";
 import type { SimulatedClient } from "./workload.ts";
 import type { SimulatedCluster } from "./world/cluster.ts";
 import type { BrokerSlot } from "./world/hosts.ts";
-import type { SeededRandom } from "./world/random.ts";
+import type { SeededRandom } from "../harness/random.ts";
 
 /**
  * - `lull`: before the first outage the disks are slow, and then the logs are idle.

@@ -2,7 +2,7 @@ import type { PartitionFacts } from "./oracle/facts.ts";
 import type { SimulatedClient } from "./workload.ts";
 import type { SimulatedCluster } from "./world/cluster.ts";
 import type { BrokerSlot } from "./world/hosts.ts";
-import type { SeededRandom } from "./world/random.ts";
+import type { SeededRandom } from "../harness/random.ts";
 
 /** How often a seed moves partitions: mean time between two of these, null for never. */
 const INTERVALS_MS = [null, 1200, 2500, 5000] as const;

@@ -30,7 +30,7 @@ import { TopicChanges } from "./topic-changes.ts";
 import { SimulatedClient, type TopicPlan } from "./workload.ts";
 import { type Bug, SimulatedCluster } from "./world/cluster.ts";
 import { SimulatedNetwork } from "./world/network.ts";
-import { SeededRandom } from "./world/random.ts";
+import { SeededRandom } from "../harness/random.ts";
 import { Scheduler } from "./world/scheduler.ts";
 
 const FAULTS_FROM_MS = 3_000;

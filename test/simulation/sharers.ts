@@ -7,7 +7,7 @@ import { ShareMember } from "./clients/share-member.ts";
 import { type Leadership, SharedRecords } from "./oracle/invariant-16-shared-records.ts";
 import type { SimulatedClient, TopicPlan } from "./workload.ts";
 import type { SimulatedCluster } from "./world/cluster.ts";
-import type { SeededRandom } from "./world/random.ts";
+import type { SeededRandom } from "../harness/random.ts";
 
 /** Coordinators' topics of a simulated cluster are small. */
 const LOG_PARTITIONS = 1;

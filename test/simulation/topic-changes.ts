@@ -1,7 +1,7 @@
 import type { PartitionFacts } from "./oracle/facts.ts";
 import type { SimulatedClient } from "./workload.ts";
 import type { SimulatedCluster } from "./world/cluster.ts";
-import type { SeededRandom } from "./world/random.ts";
+import type { SeededRandom } from "../harness/random.ts";
 
 /** Share of the seeds that allow unclean elections for a while, now and then. */
 const UNCLEAN_SHARE = 0.15;

@@ -1,7 +1,7 @@
 import { expect, test } from "@jest/globals";
-import { failuresIn, figuresOf, lostCount, type Result } from "./evaluation.ts";
+import { failuresIn, figuresOf, lostCount, type Result } from "../harness/client-trials/evaluation.ts";
 import { tableOf } from "./table.ts";
-import type { TaskEvent } from "./tasks.ts";
+import type { TaskEvent } from "../harness/client-trials/tasks.ts";
 
 const window = { startMs: 100, settledMs: 150, endMs: 200 };
 const events = (kind: TaskEvent["kind"], ...times: number[]): TaskEvent[] =>

@@ -7,13 +7,14 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { releasedCheckout } from "#testing/checkout.ts";
 import { isOnPath, requirePrograms } from "#testing/system-packages.ts";
-import { requiredJars } from "../../bench/systems/jars.ts";
-import { NEWEST_RELEASE } from "../compat/releases.ts";
-import { killStarted, Program, root } from "../conformance/program.ts";
-import { DRIVERS, installDriver, TRIAL_MS_MAX } from "./driver.ts";
-import { failuresIn, regressionsIn, type Result } from "./evaluation.ts";
-import { inNamespace, requireLink } from "./link.ts";
-import { type Selection, selectionOf, type SystemName, type TrialPlan } from "./plan.ts";
+import { root } from "../harness/root.ts";
+import { requiredJars } from "../harness/systems/jars.ts";
+import { NEWEST_RELEASE } from "../harness/releases.ts";
+import { killStarted, Program } from "../harness/program.ts";
+import { DRIVERS, installDriver, TRIAL_MS_MAX } from "../harness/client-trials/driver.ts";
+import { failuresIn, regressionsIn, type Result } from "../harness/client-trials/evaluation.ts";
+import { inNamespace, requireLink } from "../harness/client-trials/link.ts";
+import { type Selection, selectionOf, type SystemName, type TrialPlan } from "../harness/client-trials/plan.ts";
 import { tableOf } from "./table.ts";
 
 /** Clients send some requests to a random broker, so one trial with a frozen broker does not prove a regression. */

@@ -1,4 +1,4 @@
-import { type Result, rowNameOf } from "./evaluation.ts";
+import { type Result, rowNameOf } from "../harness/client-trials/evaluation.ts";
 
 function cellOf({ gapMs, disconnections, errors, hasRecovered, lost }: Result): string {
   const figures = `${(gapMs / 1000).toFixed(1)} / ${disconnections} / ${errors}`;

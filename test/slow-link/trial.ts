@@ -4,13 +4,19 @@ import { cpSync, globSync, mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { until, WaitError } from "#testing/until.ts";
-import { isAlive } from "../../bench/systems/system.ts";
-import { brokersOf, type Cluster, startCluster } from "./cluster.ts";
-import { Driver } from "./driver.ts";
-import { figuresOf, hasProgressSince, lostCount, type Result, type Window } from "./evaluation.ts";
-import { slowDown } from "./link.ts";
-import type { TrialPlan } from "./plan.ts";
-import { prepareBacklogTasks, prepareLiveTasks, readBackTask, type Task } from "./tasks.ts";
+import { isAlive } from "../harness/systems/system.ts";
+import { brokersOf, type Cluster, startCluster } from "../harness/client-trials/cluster.ts";
+import { Driver } from "../harness/client-trials/driver.ts";
+import {
+  figuresOf,
+  hasProgressSince,
+  lostCount,
+  type Result,
+  type Window,
+} from "../harness/client-trials/evaluation.ts";
+import { slowDown } from "../harness/client-trials/link.ts";
+import type { TrialPlan } from "../harness/client-trials/plan.ts";
+import { prepareBacklogTasks, prepareLiveTasks, readBackTask, type Task } from "../harness/client-trials/tasks.ts";
 
 const SIGNALS = { kill: "SIGKILL", freeze: "SIGSTOP", stop: "SIGTERM" } as const;
 /** The backlog consumers connect and fill the link before the fault. */

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { cpuSeconds } from "../../bench/measurement/machine.ts";
+import { cpuSeconds } from "../harness/measurement/machine.ts";
 import { describeGrowth, type Growth, growthOf, isLeak, PERIODS, type Sample } from "./growth.ts";
 import type { Subject } from "./subject.ts";
 

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, statSync } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
 import path from "node:path";
 import { json } from "node:stream/consumers";
-import { openFilesOf, residentBytes } from "../../bench/measurement/machine.ts";
+import { openFilesOf, residentBytes } from "../harness/measurement/machine.ts";
 
 /** Values by name. A missing value is 0. The name of a size ends in "bytes"; see `toleranceOf` in growth.ts. */
 export type Measures = Record<string, number>;

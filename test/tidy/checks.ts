@@ -1,6 +1,6 @@
 import path from "node:path";
 import type { Layer } from "./layer.ts";
-import { isPure, layers } from "./layers.ts";
+import { harness, isPure, layers, suiteExceptions } from "./layers.ts";
 import { importsOf, lineAt, type SourceFile, stripped } from "./source.ts";
 
 /** Every check returns the violations that it found, one line each: where, what, and what to do instead. */
@@ -26,15 +26,29 @@ export function targetOf(file: string, specifier: string): string | undefined {
   return undefined;
 }
 
+const suiteOf = (file: string): string => /^test\/[^/]+(?=\/)/.exec(file)?.[0] ?? "test";
+
+/** Unlike the layers, this rule also applies to test files. */
+function suiteBreak(file: string, target: string): string | undefined {
+  if (!file.startsWith("test/") || !/^(test|bench)\//.test(target)) return undefined;
+  const suite = suiteOf(file);
+  if (target.startsWith("test/") && suiteOf(target) === suite) return undefined;
+  if ([harness, ...(suiteExceptions[suite] ?? [])].some((allowed) => isWithin(target, allowed))) return undefined;
+  return `imports ${target}: ${suite} may import no other suite and no benchmark; move shared code into ${harness}`;
+}
+
 function importBreak(file: SourceFile, specifier: string): string | undefined {
   const target = targetOf(file.path, specifier);
   const from = layerOf(file.path);
   if (target === undefined || from === undefined) return undefined;
   if (!/\.(c?ts|tsx|css|cjs|json)$/.test(target)) return `imports "${specifier}": write the path with its .ts`;
   const isTest = file.path.endsWith(".test.ts") || file.path.includes("/testing/");
-  if (target.startsWith("test/") && !file.path.startsWith("test/") && !isTest) {
+  const mayUseTests = file.path.startsWith("test/") || (file.path.startsWith("bench/") && isWithin(target, harness));
+  if (target.startsWith("test/") && !mayUseTests && !isTest) {
     return `imports ${target}: nothing imports test/; move shared code into a layer`;
   }
+  const betweenSuites = suiteBreak(file.path, target);
+  if (betweenSuites !== undefined) return betweenSuites;
   const isCommon = target.startsWith("common/");
   if (isCommon && file.path.startsWith("common/") !== specifier.startsWith(".")) {
     return `imports "${specifier}": common/ is relative inside itself, and #base/*, #ports/*, … everywhere else`;

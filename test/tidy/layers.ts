@@ -4,6 +4,24 @@ import { adapters, base, contract, type Layer, ports } from "./layer.ts";
 /** The launchers and the wait helper of tests and benchmarks. */
 const testing = "common/testing";
 
+/** The code that test suites and benchmarks share. */
+export const harness = "test/harness";
+
+/**
+ * A suite is a directory of test/. Of test/ and bench/, it imports only itself and the harness, with these exceptions.
+ * The harness imports no suite. "test" stands for the files directly in test/.
+ */
+export const suiteExceptions: Readonly<Record<string, readonly string[]>> = {
+  // These files check the repository, including the lists and generators that the suites keep.
+  test: ["test/tidy", "test/jest/integration", "test/crds/command-line"],
+  // The tiers schedule the searches and scenarios by name.
+  "test/tiers": ["test/explorer/bounds", "test/e2e/kubernetes/scenario-list"],
+  // The drill runs on the simulator's machines.
+  "test/drill": ["test/simulation/world", "test/simulation/clients/connection"],
+  // A release records the resources that its CRD cases accept.
+  "test/compat": ["test/crds/cases", "test/crds/judge"],
+};
+
 const common: readonly Layer[] = [
   { path: base, may: [], hint: "code that depends on Kafka or disks belongs in a higher layer" },
   { path: ports, may: [base], hint: "a port uses only types of common/base" },
@@ -243,11 +261,10 @@ const around: readonly Layer[] = [
       "console",
       "mirror",
       "examples",
-      "bench",
       "tools",
       "package",
     ],
-    hint: "tests may import everything",
+    hint: "tests may import all of the product",
   },
   {
     path: "test/conformance",
@@ -261,44 +278,43 @@ const around: readonly Layer[] = [
       "cli/client/running",
       "cli/local/controller-client",
       "cli/up/testing/site",
-      "test/e2e/admin-offsets",
-      "test/e2e/kubernetes/cluster/from-conda",
+      harness,
     ],
-    hint: "drivers use only their client; query broker state through test/conformance/cluster.ts",
+    hint: "drivers use only their client; query broker state through test/harness/clients/cluster.ts",
   },
   {
     path: "test/conformance/security",
-    may: ["common", "broker/security/testing", "cli/client/running", "cli/up/testing", "test/conformance"],
+    may: ["common", "broker/security/testing", "cli/client/running", "cli/up/testing", "test/conformance", harness],
     hint: "Kafka and Tidemark get the same protocol frames",
   },
   {
     path: "test/conformance/mirroring/tokens",
-    may: ["common", "cli/client/tokens/testing", "test/conformance", "test/oidc"],
+    may: ["common", "cli/client/tokens/testing", "test/conformance", harness],
     hint: "the test provides issuers and a proxy for Kafka, and uses the mirror only through its commands",
   },
   {
     path: "test/conformance/fetch",
-    may: ["common", "client", "cli/up/testing", "test/conformance"],
+    may: ["common", "client", "cli/up/testing", "test/conformance", harness],
     hint: "Kafka and Tidemark get the same fetch requests",
   },
   {
     path: "test/conformance/client-config",
-    may: ["common", "bench/systems/jars", "cli/client/client-security", "cli/up/testing"],
+    may: ["common", harness, "cli/client/client-security", "cli/up/testing"],
     hint: "Java and the command read the same files: nothing else is compared here",
   },
   {
     path: "bench",
-    may: ["common", "broker", "cli/local"],
+    may: ["common", "broker", "cli/local", harness],
     hint: "a benchmark measures one layer, or what users have: the command, a client, free ports",
   },
   {
     path: "bench/console",
-    may: ["bench", "common", "console/api"],
+    may: ["bench", "common", "console/api", harness],
     hint: "the console is measured as a process of its own, through a browser or its API",
   },
   {
     path: "bench/planner",
-    may: ["common", "controller/machine"],
+    may: ["common", "controller/machine", `${harness}/measurement`],
     hint: "the planner is measured as a pure function, without a cluster",
   },
   { path: "examples", may: [base], hint: "an example uses the system as its users do" },

@@ -1,7 +1,7 @@
 /* `make workflows-check`: runs actionlint on .github/workflows/. */
 import path from "node:path";
 import { print, run, runTarget } from "../../tools/image/commands.ts";
-import { installFromConda } from "../e2e/kubernetes/cluster/from-conda.ts";
+import { installFromConda } from "../harness/kubernetes/from-conda.ts";
 
 const root = path.resolve(import.meta.dirname, "..", "..");
 

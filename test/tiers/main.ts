@@ -6,7 +6,7 @@
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { isOnPath, requirePrograms } from "#testing/system-packages.ts";
-import { installFromConda } from "../e2e/kubernetes/cluster/from-conda.ts";
+import { installFromConda } from "../harness/kubernetes/from-conda.ts";
 import { ci } from "./ci.ts";
 import { firstSeedOf, nightlyParts } from "./nightly.ts";
 import { hasPassed, reportOf, type SuiteResult } from "./report.ts";

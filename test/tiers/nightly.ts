@@ -1,4 +1,4 @@
-import { RELEASES } from "../compat/releases.ts";
+import { RELEASES } from "../harness/releases.ts";
 import { WALK_COUNTS } from "../explorer/bounds.ts";
 import type { Step, Suite } from "./step.ts";
 

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
 import { parse } from "yaml";
-import { RELEASES } from "../compat/releases.ts";
+import { RELEASES } from "../harness/releases.ts";
 import { CORE, scenarioFiles } from "../e2e/kubernetes/scenario-list.ts";
 import { ci } from "./ci.ts";
 import { manualTargets } from "./manual.ts";

@@ -1,9 +1,9 @@
 /* The workload of the real clients. Their records' partition and their coordinators start on the victim. */
 import { until, WaitError } from "#testing/until.ts";
-import { idCoordinatedBy } from "../../slow-link/cluster.ts";
-import type { Driver } from "../../slow-link/driver.ts";
-import { lostCount } from "../../slow-link/evaluation.ts";
-import type { Task } from "../../slow-link/tasks.ts";
+import { idCoordinatedBy } from "../../harness/client-trials/cluster.ts";
+import type { Driver } from "../../harness/client-trials/driver.ts";
+import { lostCount } from "../../harness/client-trials/evaluation.ts";
+import type { Task } from "../../harness/client-trials/tasks.ts";
 import { type Cluster, createTopic, VICTIM } from "./systems.ts";
 
 /** The default of both clients. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Islands } from "../../../bench/systems/islands.ts";
+import type { Islands } from "../../harness/systems/islands.ts";
 import type { Member } from "../member.ts";
 import { type DiskDelays, hasDelayedCalls, setDelays } from "./slow-disk.ts";
 import { type Cluster, NODES, VICTIM } from "./systems.ts";

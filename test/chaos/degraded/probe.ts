@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { Connection } from "../../../bench/protocol/connection.ts";
-import { metadata, produce, recordBatch } from "../../../bench/protocol/requests.ts";
-import { withConnection } from "../../../bench/systems/system.ts";
+import { Connection } from "../../harness/protocol/connection.ts";
+import { metadata, produce, recordBatch } from "../../harness/protocol/requests.ts";
+import { withConnection } from "../../harness/systems/system.ts";
 import { type Interval, SLOW_MS } from "./evaluation.ts";
 import { type Cluster, createTopic, type Topic } from "./systems.ts";
 

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "#testing/until.ts";
-import { BROKERS } from "../../conformance/cluster.ts";
-import type { Faults } from "../../histories/faults.ts";
-import type { Worker } from "../../histories/worker.ts";
-import { untilEachCommits } from "../../histories/workload.ts";
-import type { SeededRandom } from "../../simulation/world/random.ts";
+import { BROKERS } from "../../harness/clients/cluster.ts";
+import type { Faults } from "../../harness/histories/faults.ts";
+import type { Worker } from "../../harness/histories/worker.ts";
+import { untilEachCommits } from "../../harness/histories/workload.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { ChaosCluster } from "../cluster.ts";
 import { kindOf } from "../damaged-byte.ts";
 

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
-import { LiveSite } from "../../e2e/live-site.ts";
+import { LiveSite } from "../../harness/live-site.ts";
 import { GROUP, LINES, PIN, RESTORED_TOPIC, TIERED_TOPIC, TOPIC } from "./backup.ts";
 import { CLUSTER_WRITERS, fixtureOf, STORE_WRITERS } from "./fixtures.ts";
 

@@ -4,7 +4,7 @@ import { describeMirroredGroups } from "#protocol/apis/32055-describe-mirrored-g
 import { until } from "#testing/until.ts";
 import type { AdminClient } from "../../../client/admin/admin-client.ts";
 import { mirrorStatus } from "../../../client/admin/mirror-status.ts";
-import { LiveSite } from "../../e2e/live-site.ts";
+import { LiveSite } from "../../harness/live-site.ts";
 import { withAdminOf } from "../clients.ts";
 import { CUTOVER_OPTIONS, GAP, GROUPS, RECORDS, STALLED, TOPICS } from "./cutover.ts";
 import { fixtureOf } from "./fixtures.ts";

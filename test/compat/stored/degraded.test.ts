@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { afterAll, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
-import { LiveSite } from "../../e2e/live-site.ts";
+import { LiveSite } from "../../harness/live-site.ts";
 import { fixtureOf } from "./fixtures.ts";
 import { storedStateOf } from "./stored-state.ts";
 

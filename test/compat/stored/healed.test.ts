@@ -5,7 +5,7 @@ import { NodeDisk } from "#adapters/node-disk.ts";
 import { until } from "#testing/until.ts";
 import { judgeDirectory } from "../../../broker/storage/directory/decide/judgement.ts";
 import { readDirectoryFiles } from "../../../broker/storage/directory/directory-files.ts";
-import { byKey, LiveSite } from "../../e2e/live-site.ts";
+import { byKey, LiveSite } from "../../harness/live-site.ts";
 import { fixtureOf } from "./fixtures.ts";
 import { ORDERS, ORIGINAL_REPLICAS, TRUNCATED } from "./healed.ts";
 

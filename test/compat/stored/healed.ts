@@ -1,4 +1,4 @@
-import { linesOf } from "../../e2e/live-site.ts";
+import { linesOf } from "../../harness/live-site.ts";
 
 /** The broker that was down when its replicas of `orders` were re-created on other brokers. */
 export const HEALED_BROKER = 3;

@@ -4,7 +4,7 @@ import path from "node:path";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { mirrorStatus } from "../../../client/admin/mirror-status.ts";
 import type { RegistryApi } from "../../../client/schemas/registry/registry-api.ts";
-import { LiveSite } from "../../e2e/live-site.ts";
+import { LiveSite } from "../../harness/live-site.ts";
 import { appendToMirror, withAdminOf, withRegistryOf } from "../clients.ts";
 import { fixtureOf } from "./fixtures.ts";
 import { ENCODED, LEVEL, MIRRORED, PROMOTED, SCHEMAS, SOFT_DELETED, UP_OPTIONS } from "./migrated.ts";

@@ -16,7 +16,7 @@ import { DataFolder } from "../../../broker/storage/directory/data-folder.ts";
 import { defaultLogConfig } from "../../../broker/storage/log-config.ts";
 import type { PartitionLog } from "../../../broker/storage/partition-log.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
-import { LiveSite } from "../../e2e/live-site.ts";
+import { LiveSite } from "../../harness/live-site.ts";
 import { BATCH_RECORDS, type Stored, type StoredProducer, worldOf } from "./world.ts";
 
 const OUT_OF_ORDER = { kind: "refused", errorCode: 45 };

@@ -1,5 +1,5 @@
 import { type Admin, Kafka, logLevel } from "kafkajs";
-import { committedOffsets, topicOffsets } from "../../e2e/admin-offsets.ts";
+import { committedOffsets, topicOffsets } from "../../harness/clients/admin-offsets.ts";
 import type { Site } from "../../../cli/up/testing/site.ts";
 
 /** A record as `tidemark consume --json` prints it with bytes in base64. */

@@ -4,7 +4,7 @@ import { GroupAdmin } from "../../../client/admin/group-admin.ts";
 import { annotateMirrors } from "../../../client/admin/mirror-requests.ts";
 import { mirrorStatus } from "../../../client/admin/mirror-status.ts";
 import { throwIfError } from "../../../client/errors.ts";
-import { LiveSite } from "../../e2e/live-site.ts";
+import { LiveSite } from "../../harness/live-site.ts";
 import { withAdminOf } from "../clients.ts";
 import { archive } from "./archive.ts";
 import { CUTOVER_OPTIONS, GAP, GROUPS, RECORDS, STALLED, TOPICS } from "./cutover.ts";

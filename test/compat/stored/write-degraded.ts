@@ -5,7 +5,7 @@ import { type Admin, Kafka, logLevel } from "kafkajs";
 import { alterPartitionReassignments } from "#protocol/apis/45-alter-partition-reassignments.ts";
 import { until } from "#testing/until.ts";
 import { throwIfError } from "../../../client/errors.ts";
-import { LiveSite } from "../../e2e/live-site.ts";
+import { LiveSite } from "../../harness/live-site.ts";
 import { withAdminOf } from "../clients.ts";
 import { archive } from "./archive.ts";
 

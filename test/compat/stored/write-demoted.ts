@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "#testing/until.ts";
-import { LiveSite } from "../../e2e/live-site.ts";
+import { LiveSite } from "../../harness/live-site.ts";
 import { archive } from "./archive.ts";
 import { DEMOTED, DEMOTED_OPTIONS, RECORDS } from "./demoted.ts";
 

@@ -4,7 +4,7 @@ import path from "node:path";
 import { type ITopicConfig, Kafka, logLevel } from "kafkajs";
 import { brokerId } from "#base/ids.ts";
 import { until } from "#testing/until.ts";
-import { LiveSite } from "../../e2e/live-site.ts";
+import { LiveSite } from "../../harness/live-site.ts";
 import { HEALED_BROKER, ORDERS, ORIGINAL_REPLICAS, TRUNCATED } from "./healed.ts";
 
 /*

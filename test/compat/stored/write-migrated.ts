@@ -3,7 +3,7 @@ import { Kafka, logLevel } from "kafkajs";
 import { until } from "#testing/until.ts";
 import { mirrorStatus } from "../../../client/admin/mirror-status.ts";
 import type { RegistryApi } from "../../../client/schemas/registry/registry-api.ts";
-import { LiveSite } from "../../e2e/live-site.ts";
+import { LiveSite } from "../../harness/live-site.ts";
 import { withAdminOf, withRegistryOf } from "../clients.ts";
 import { archive } from "./archive.ts";
 import { ENCODED, LEVEL, MIRRORED, PROMOTED, SCHEMAS, SOFT_DELETED, UP_OPTIONS } from "./migrated.ts";

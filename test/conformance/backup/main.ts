@@ -8,10 +8,10 @@ import assert from "node:assert/strict";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { until } from "#testing/until.ts";
-import { Cluster } from "../cluster.ts";
+import { Cluster } from "../../harness/clients/cluster.ts";
 import { withFolder } from "../features/folder.ts";
-import { java } from "../installers.ts";
-import { type Command, killStarted, Program } from "../program.ts";
+import { java } from "../../harness/clients/installers.ts";
+import { type Command, killStarted, Program } from "../../harness/program.ts";
 
 const INPUT = "words";
 const OUTPUT = "counts";

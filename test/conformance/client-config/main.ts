@@ -6,7 +6,7 @@ import { X509Certificate } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { isTidemarkError } from "#base/errors.ts";
-import { javaArguments, kafkaJars, run } from "../../../bench/systems/jars.ts";
+import { javaArguments, kafkaJars, run } from "../../harness/systems/jars.ts";
 import { clientConfigIn } from "../../../cli/client/client-security.ts";
 import { Site } from "../../../cli/up/testing/site.ts";
 import { pemFiles, type Sample, samples } from "./files.ts";

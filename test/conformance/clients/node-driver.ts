@@ -1,6 +1,6 @@
 import { text } from "node:stream/consumers";
 
-/** Who logs in, over TLS; see test/conformance/access.ts. */
+/** Who logs in, over TLS; see test/harness/clients/access.ts. */
 export interface Access {
   readonly username: string;
   readonly password: string;
@@ -8,7 +8,7 @@ export interface Access {
   readonly authorities: string;
 }
 
-/** What every verb is told; see test/conformance/driver.ts. */
+/** What every verb is told; see test/harness/clients/driver.ts. */
 export interface Task {
   readonly bootstrap: string;
   readonly topic: string;

@@ -1,7 +1,8 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { type Access, javaSettings } from "../access.ts";
-import { type Bench, type Feature, mustBe } from "./feature.ts";
+import { type Access, javaSettings } from "../../harness/clients/access.ts";
+import { mustBe } from "../../harness/must-be.ts";
+import { type Bench, type Feature } from "./feature.ts";
 import { withFolder } from "./folder.ts";
 import { mustSay, tool, TOOLS, toolWith, writeLines } from "./tool.ts";
 

@@ -1,7 +1,8 @@
 import { until } from "#testing/until.ts";
-import type { Cluster } from "../cluster.ts";
-import type { Pair } from "../driver.ts";
-import { type Feature, mustBe } from "./feature.ts";
+import type { Cluster } from "../../harness/clients/cluster.ts";
+import type { Pair } from "../../harness/clients/driver.ts";
+import { mustBe } from "../../harness/must-be.ts";
+import { type Feature } from "./feature.ts";
 
 const KEYS = 10;
 const ROUNDS = 8;

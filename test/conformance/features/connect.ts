@@ -3,10 +3,11 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs
 import path from "node:path";
 import { freePorts } from "#adapters/free-port.ts";
 import { until } from "#testing/until.ts";
-import { javaSettings } from "../access.ts";
-import { BROKERS } from "../cluster.ts";
-import { Program } from "../program.ts";
-import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
+import { javaSettings } from "../../harness/clients/access.ts";
+import { BROKERS } from "../../harness/clients/cluster.ts";
+import { mustBe } from "../../harness/must-be.ts";
+import { Program } from "../../harness/program.ts";
+import { type Bench, type Feature, valuesOf } from "./feature.ts";
 import { withFolder } from "./folder.ts";
 
 const LIMIT_MS = 500_000;

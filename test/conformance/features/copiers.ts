@@ -1,7 +1,8 @@
 import { until } from "#testing/until.ts";
-import { BROKERS } from "../cluster.ts";
-import { Program } from "../program.ts";
-import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
+import { BROKERS } from "../../harness/clients/cluster.ts";
+import { mustBe } from "../../harness/must-be.ts";
+import { Program } from "../../harness/program.ts";
+import { type Bench, type Feature, valuesOf } from "./feature.ts";
 import { withFolder } from "./folder.ts";
 import { TOOLS } from "./tool.ts";
 

@@ -1,7 +1,7 @@
-import type { Logins } from "../access.ts";
-import type { Cluster } from "../cluster.ts";
-import type { Driver } from "../driver.ts";
-import type { Command } from "../program.ts";
+import type { Logins } from "../../harness/clients/access.ts";
+import type { Cluster } from "../../harness/clients/cluster.ts";
+import type { Driver } from "../../harness/clients/driver.ts";
+import type { Command } from "../../harness/program.ts";
 
 /** An installed client, with the features that it lacks. */
 export interface Peer {
@@ -35,13 +35,3 @@ export interface Feature {
 /** `PREFIX-0`, `PREFIX-1`, …: `count` of them. */
 export const valuesOf = (prefix: string, count: number): string[] =>
   Array.from({ length: count }, (_, n) => `${prefix}-${n}`);
-
-/** Throws where `found` and `wanted` part. */
-export function mustBe(what: string, found: readonly unknown[], wanted: readonly unknown[]): void {
-  const at = wanted.findIndex((value, index) => value !== found[index]);
-  if (at === -1 && found.length === wanted.length) return;
-  const place = at === -1 ? wanted.length : at;
-  throw new Error(
-    `${what}: expected ${wanted.length} values, got ${found.length}; expected ${wanted[place]}, got ${found[place]}`,
-  );
-}

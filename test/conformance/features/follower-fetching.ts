@@ -1,5 +1,6 @@
-import { BROKERS } from "../cluster.ts";
-import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
+import { BROKERS } from "../../harness/clients/cluster.ts";
+import { mustBe } from "../../harness/must-be.ts";
+import { type Bench, type Feature, valuesOf } from "./feature.ts";
 import { hasAll } from "./groups.ts";
 
 /** The cluster needs this config from its start. */

@@ -1,7 +1,8 @@
 import { until } from "#testing/until.ts";
-import { committedOffsets, topicOffsets } from "../../e2e/admin-offsets.ts";
-import type { Driven, Verbs } from "../driver.ts";
-import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
+import { committedOffsets, topicOffsets } from "../../harness/clients/admin-offsets.ts";
+import type { Driven, Verbs } from "../../harness/clients/driver.ts";
+import { mustBe } from "../../harness/must-be.ts";
+import { type Bench, type Feature, valuesOf } from "./feature.ts";
 
 /** Of the topics that groups read. */
 export const PARTITIONS = 4;

@@ -1,5 +1,6 @@
 import { producerIdOf } from "#protocol/records/record-batch.ts";
-import { type Feature, mustBe, valuesOf } from "./feature.ts";
+import { mustBe } from "../../harness/must-be.ts";
+import { type Feature, valuesOf } from "./feature.ts";
 
 export const idempotent: Feature = {
   name: "idempotent producer",

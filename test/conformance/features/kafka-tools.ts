@@ -1,8 +1,9 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { until } from "#testing/until.ts";
+import { mustBe } from "../../harness/must-be.ts";
 import { messageCopier } from "./copiers.ts";
-import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
+import { type Bench, type Feature, valuesOf } from "./feature.ts";
 import { withFolder } from "./folder.ts";
 import { mustSay, tool, TOOLS, toolOfUser, writeLines } from "./tool.ts";
 

@@ -1,6 +1,7 @@
 import { until } from "#testing/until.ts";
-import type { Driven } from "../driver.ts";
-import { type Feature, mustBe } from "./feature.ts";
+import type { Driven } from "../../harness/clients/driver.ts";
+import { mustBe } from "../../harness/must-be.ts";
+import { type Feature } from "./feature.ts";
 
 const ACKS = 20;
 

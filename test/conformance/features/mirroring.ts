@@ -2,11 +2,12 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import kafkajs, { type Admin, type Kafka } from "kafkajs";
 import { until } from "#testing/until.ts";
-import { committedOffsets, topicOffsets } from "../../e2e/admin-offsets.ts";
-import { type Access, javaSettings } from "../access.ts";
-import { KafkaNode } from "../kafka-node.ts";
-import { type Command, Program } from "../program.ts";
-import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
+import { committedOffsets, topicOffsets } from "../../harness/clients/admin-offsets.ts";
+import { type Access, javaSettings } from "../../harness/clients/access.ts";
+import { KafkaNode } from "../../harness/clients/kafka-node.ts";
+import { mustBe } from "../../harness/must-be.ts";
+import { type Command, Program } from "../../harness/program.ts";
+import { type Bench, type Feature, valuesOf } from "./feature.ts";
 import { withFolder } from "./folder.ts";
 
 const LIMIT_MS = 600_000;

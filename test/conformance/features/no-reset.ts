@@ -1,4 +1,5 @@
-import { type Feature, mustBe, valuesOf } from "./feature.ts";
+import { mustBe } from "../../harness/must-be.ts";
+import { type Feature, valuesOf } from "./feature.ts";
 import { hasAll, PARTITIONS, write } from "./groups.ts";
 
 export const noReset: Feature = {

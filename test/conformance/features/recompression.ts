@@ -1,5 +1,6 @@
 import { type CompressionName, compressionCodecs, compressionOf, hasValidCrc } from "#protocol/records/record-batch.ts";
-import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
+import { mustBe } from "../../harness/must-be.ts";
+import { type Bench, type Feature, valuesOf } from "./feature.ts";
 
 const COUNT = 200;
 

@@ -4,9 +4,10 @@ import https from "node:https";
 import { json } from "node:stream/consumers";
 import { freePorts } from "#adapters/free-port.ts";
 import { until } from "#testing/until.ts";
-import { type Access, javaSettings } from "../access.ts";
-import { type Command, Program } from "../program.ts";
-import { type Bench, type Feature, mustBe } from "./feature.ts";
+import { type Access, javaSettings } from "../../harness/clients/access.ts";
+import { mustBe } from "../../harness/must-be.ts";
+import { type Command, Program } from "../../harness/program.ts";
+import { type Bench, type Feature } from "./feature.ts";
 import { type Registration, type SchemaRegistry, writeRecords } from "./schema-records.ts";
 
 const LIMIT_MS = 300_000;

@@ -1,5 +1,6 @@
 import { until } from "#testing/until.ts";
-import { type Feature, mustBe, valuesOf } from "./feature.ts";
+import { mustBe } from "../../harness/must-be.ts";
+import { type Feature, valuesOf } from "./feature.ts";
 
 export const seek: Feature = {
   name: "seek by timestamp",

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Access, Subject } from "../access.ts";
-import { BROKERS, type Cluster } from "../cluster.ts";
+import type { Access, Subject } from "../../harness/clients/access.ts";
+import { BROKERS, type Cluster } from "../../harness/clients/cluster.ts";
 import { type Format, type Schema, type Serialized, Serializer } from "../serializer.ts";
 import type { Bench, Feature, Peer } from "./feature.ts";
 import { descriptors, type Sample, samples } from "./serializer-samples.ts";

@@ -1,5 +1,6 @@
-import type { Driven } from "../driver.ts";
-import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
+import type { Driven } from "../../harness/clients/driver.ts";
+import { mustBe } from "../../harness/must-be.ts";
+import { type Bench, type Feature, valuesOf } from "./feature.ts";
 
 const COUNT = 100;
 const BEGINNING_MS = 500;

@@ -1,5 +1,6 @@
-import type { Driven, Verbs } from "../driver.ts";
-import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
+import type { Driven, Verbs } from "../../harness/clients/driver.ts";
+import { mustBe } from "../../harness/must-be.ts";
+import { type Bench, type Feature, valuesOf } from "./feature.ts";
 import { PARTITIONS, untilRead, untilShared, write } from "./groups.ts";
 
 /** One of two static members goes, as `end` says, and comes back without the other hearing of it. */

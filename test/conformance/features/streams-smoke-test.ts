@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { until } from "#testing/until.ts";
-import { BROKERS } from "../cluster.ts";
-import { Program } from "../program.ts";
+import { BROKERS } from "../../harness/clients/cluster.ts";
+import { Program } from "../../harness/program.ts";
 import type { Bench, Feature } from "./feature.ts";
 import { withFolder } from "./folder.ts";
 import { mustSay } from "./tool.ts";

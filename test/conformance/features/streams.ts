@@ -1,6 +1,6 @@
 import path from "node:path";
 import { until } from "#testing/until.ts";
-import { Program } from "../program.ts";
+import { Program } from "../../harness/program.ts";
 import type { Bench, Feature } from "./feature.ts";
 import { withFolder } from "./folder.ts";
 import { smokeTest } from "./streams-smoke-test.ts";

@@ -1,4 +1,4 @@
-import { Program, run } from "../program.ts";
+import { Program, run } from "../../harness/program.ts";
 import type { Bench } from "./feature.ts";
 
 const LIMIT_MS = 240_000;

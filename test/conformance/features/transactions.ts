@@ -1,6 +1,7 @@
 import { until } from "#testing/until.ts";
-import { committedOffsets, topicOffsets } from "../../e2e/admin-offsets.ts";
-import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
+import { committedOffsets, topicOffsets } from "../../harness/clients/admin-offsets.ts";
+import { mustBe } from "../../harness/must-be.ts";
+import { type Bench, type Feature, valuesOf } from "./feature.ts";
 
 const COUNT = 20;
 

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { until } from "#testing/until.ts";
-import { KafkaNode } from "../kafka-node.ts";
-import { Program } from "../program.ts";
+import { KafkaNode } from "../../harness/clients/kafka-node.ts";
+import { Program } from "../../harness/program.ts";
 import { MirrorProcess, print } from "./mirror-process.ts";
 import type { Move } from "./setup.ts";
 

@@ -1,7 +1,7 @@
 /* KafkaJS as the application on either cluster. These functions use partition 0. */
 import kafkajs, { type Admin, type Kafka } from "kafkajs";
 import { until } from "#testing/until.ts";
-import { committedOffsets } from "../../e2e/admin-offsets.ts";
+import { committedOffsets } from "../../harness/clients/admin-offsets.ts";
 import { valuesOf } from "../features/feature.ts";
 
 export interface Stored {

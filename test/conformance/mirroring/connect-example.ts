@@ -5,11 +5,12 @@ import path from "node:path";
 import { parseAllDocuments } from "yaml";
 import type { KafkaSettings } from "#testing/kafka.ts";
 import { mavenJars } from "#testing/maven.ts";
-import { installFromConda } from "../../e2e/kubernetes/cluster/from-conda.ts";
-import { CLUSTER } from "../access.ts";
-import { sourceOf } from "../install.ts";
-import { SMALL_JVM } from "../installers.ts";
-import { type Command, root, run } from "../program.ts";
+import { installFromConda } from "../../harness/kubernetes/from-conda.ts";
+import { CLUSTER } from "../../harness/clients/access.ts";
+import { sourceOf } from "../../harness/clients/install.ts";
+import { SMALL_JVM } from "../../harness/clients/installers.ts";
+import { type Command, run } from "../../harness/program.ts";
+import { root } from "../../harness/root.ts";
 import { print } from "./mirror-process.ts";
 
 interface Resource {

@@ -3,8 +3,8 @@ import path from "node:path";
 import { freePorts } from "#adapters/free-port.ts";
 import { type KafkaSettings, propertiesOf } from "#testing/kafka.ts";
 import { type Probe, until } from "#testing/until.ts";
-import { type Access, javaSettings } from "../access.ts";
-import { Program } from "../program.ts";
+import { type Access, javaSettings } from "../../harness/clients/access.ts";
+import { Program } from "../../harness/program.ts";
 import { exampleWorker } from "./connect-example.ts";
 import type { Move } from "./setup.ts";
 

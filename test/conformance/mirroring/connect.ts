@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import type { KafkaSettings } from "#testing/kafka.ts";
 import { Run } from "#testing/tidemark.ts";
-import { KafkaNode, SMALL_NODE } from "../kafka-node.ts";
+import { KafkaNode, SMALL_NODE } from "../../harness/clients/kafka-node.ts";
 import { exampleConnector, exampleResources } from "./connect-example.ts";
 import { ConnectWorker } from "./connect-worker.ts";
 import { MirrorProcess, print } from "./mirror-process.ts";

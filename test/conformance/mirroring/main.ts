@@ -3,10 +3,10 @@
  * Mirrors a real Apache Kafka with `tidemark mirror`. `--ci` runs only a short form of `records`.
  */
 import { parseArgs } from "node:util";
-import { Cluster } from "../cluster.ts";
+import { Cluster } from "../../harness/clients/cluster.ts";
 import { withFolder } from "../features/folder.ts";
-import { ofMaven } from "../installers.ts";
-import { type Command, killStarted } from "../program.ts";
+import { ofMaven } from "../../harness/clients/installers.ts";
+import { type Command, killStarted } from "../../harness/program.ts";
 import { moveFlink, moveStreams } from "./applications.ts";
 import { moveConnect } from "./connect.ts";
 import { parseExample } from "./connect-example.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import kafkajs, { Kafka } from "kafkajs";
 import { Run } from "#testing/tidemark.ts";
-import { type Cluster, securityOf } from "../cluster.ts";
+import { type Cluster, securityOf } from "../../harness/clients/cluster.ts";
 import { consume, offsetOf, type Stored, writeTransactions } from "./clients.ts";
 import { MirrorProcess, print } from "./mirror-process.ts";
 import { allow, CLIENT, type SecuredSource, SHOP, startSecuredSource } from "./secured-source.ts";

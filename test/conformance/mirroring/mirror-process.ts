@@ -1,6 +1,6 @@
 import { killAtExit } from "#testing/processes.ts";
 import type { Run } from "#testing/tidemark.ts";
-import type { Cluster } from "../cluster.ts";
+import type { Cluster } from "../../harness/clients/cluster.ts";
 
 export const print = (line: string): void =>
   void process.stdout.write(`${(performance.now() / 1000).toFixed(0).padStart(4)} s  ${line}\n`);

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { freePorts } from "#adapters/free-port.ts";
 import { requirePrograms } from "#testing/system-packages.ts";
-import { type Command, Program, run } from "../program.ts";
+import { type Command, Program, run } from "../../harness/program.ts";
 
 const HOST = "127.0.0.1";
 const LIMIT_MS = 1_200_000;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { until } from "#testing/until.ts";
-import type { Cluster } from "../cluster.ts";
-import { type Command, Program } from "../program.ts";
+import type { Cluster } from "../../harness/clients/cluster.ts";
+import { type Command, Program } from "../../harness/program.ts";
 import { MirrorProcess, print } from "./mirror-process.ts";
 import { Source } from "./source.ts";
 

@@ -4,7 +4,7 @@ import path from "node:path";
 import kafkajs, { type AclEntry, Kafka, logLevel } from "kafkajs";
 import { propertiesOf } from "#testing/kafka.ts";
 import { Run } from "#testing/tidemark.ts";
-import { KafkaNode, SMALL_NODE } from "../kafka-node.ts";
+import { KafkaNode, SMALL_NODE } from "../../harness/clients/kafka-node.ts";
 import type { Setup } from "./setup.ts";
 import { startZooKeeper } from "./zookeeper.ts";
 

@@ -1,6 +1,6 @@
-import type { Subject } from "../access.ts";
-import type { Cluster } from "../cluster.ts";
-import type { Command } from "../program.ts";
+import type { Subject } from "../../harness/clients/access.ts";
+import type { Cluster } from "../../harness/clients/cluster.ts";
+import type { Command } from "../../harness/program.ts";
 
 export const ADMIN: Subject = { name: "admin", login: "SCRAM-SHA-512", rights: "all" };
 

@@ -4,7 +4,7 @@ import path from "node:path";
 import { KafkaServer } from "#testing/kafka.ts";
 import { hasExited } from "#testing/processes.ts";
 import { until } from "#testing/until.ts";
-import type { Command } from "../program.ts";
+import type { Command } from "../../harness/program.ts";
 
 const segmentName = (baseOffset: number): string => `${String(baseOffset).padStart(20, "0")}.log`;
 

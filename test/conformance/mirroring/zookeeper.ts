@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { freePorts } from "#adapters/free-port.ts";
 import { KAFKA_HOST, propertiesOf } from "#testing/kafka.ts";
-import { type Command, Program } from "../program.ts";
+import { type Command, Program } from "../../harness/program.ts";
 
 const LIMIT_MS = 900_000;
 

@@ -3,8 +3,8 @@
  * answered differently has to stand in `differences.ts`, and what stands there has to differ. A plain program. With
  * `--ci` it asks in less than a minute what one user may do, and needs Java and Maven.
  */
-import { java } from "../installers.ts";
-import { killStarted } from "../program.ts";
+import { java } from "../../harness/clients/installers.ts";
+import { killStarted } from "../../harness/program.ts";
 import { differences } from "./differences.ts";
 import { essence } from "./essence.ts";
 import { logins } from "./logins.ts";

@@ -3,7 +3,8 @@ import path from "node:path";
 import { parseAllDocuments } from "yaml";
 import { TokenMaker } from "../../../broker/security/testing/token-maker.ts";
 import { Site } from "../../../cli/up/testing/site.ts";
-import { type Command, Program, root } from "../program.ts";
+import { type Command, Program } from "../../harness/program.ts";
+import { root } from "../../harness/root.ts";
 
 const EXAMPLE = "examples/pods/with-token.yaml";
 const LIMIT_MS = 120_000;

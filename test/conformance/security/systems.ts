@@ -14,8 +14,8 @@ import { createAcls } from "#protocol/apis/30-create-acls.ts";
 import { alterUserScramCredentials } from "#protocol/apis/51-alter-user-scram-credentials.ts";
 import { until } from "#testing/until.ts";
 import { Site } from "../../../cli/up/testing/site.ts";
-import { KafkaNode } from "../kafka-node.ts";
-import type { Command } from "../program.ts";
+import { KafkaNode } from "../../harness/clients/kafka-node.ts";
+import type { Command } from "../../harness/program.ts";
 import { TOPICS, type World } from "./questions.ts";
 import { RawClient } from "./raw-client.ts";
 

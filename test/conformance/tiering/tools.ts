@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { type Command, Program } from "../program.ts";
+import { type Command, Program } from "../../harness/program.ts";
 
 const LIMIT_MS = 600_000;
 

@@ -19,8 +19,8 @@ import {
   comparable,
   topicCreated,
 } from "../../../operator/adapters/kubernetes/testing/commits.ts";
-import { until } from "../../e2e/kubernetes/cluster/shell.ts";
-import type { ApiServer } from "../api-server.ts";
+import { until } from "../../harness/kubernetes/shell.ts";
+import type { ApiServer } from "../../harness/kubernetes/api-server.ts";
 import { faultOf } from "../judge.ts";
 import type { Behaviour } from "./behaviour.ts";
 

@@ -1,4 +1,4 @@
-import { type CreateCase, cluster, type UpdateCase, type Value } from "../case.ts";
+import { type CreateCase, cluster, type UpdateCase, type Value } from "../../harness/kubernetes/case.ts";
 
 const source = { bucket: "history", credentials: { secretName: "s3" } };
 const refusal = (refused?: string) => (refused === undefined ? {} : { refused });

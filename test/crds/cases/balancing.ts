@@ -1,4 +1,4 @@
-import { type CreateCase, cluster, type Value } from "../case.ts";
+import { type CreateCase, cluster, type Value } from "../../harness/kubernetes/case.ts";
 
 const create = (spec: Value, refused?: string): CreateCase => ({
   says: `a Cluster with ${JSON.stringify(spec)}`,

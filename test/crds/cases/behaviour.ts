@@ -5,10 +5,10 @@ import { parseAllDocuments } from "yaml";
 import { ApiClient } from "../../../operator/adapters/kubernetes/api-client.ts";
 import { configTexts } from "../../../operator/resources/kafka-config.ts";
 import { SHARD_DATA_LENGTH_MAX } from "../../../operator/resources/metadata-shard.ts";
-import type { ApiServer } from "../api-server.ts";
-import { cluster, type Kind, topic, type Value } from "../case.ts";
+import type { ApiServer } from "../../harness/kubernetes/api-server.ts";
+import { cluster, type Kind, topic, type Value } from "../../harness/kubernetes/case.ts";
 import { wholeClusterStatus, wholeTopicStatus } from "../everything.ts";
-import { messageOf, pathOf } from "../installed.ts";
+import { messageOf, pathOf } from "../../harness/kubernetes/installed.ts";
 import { faultOf, objectOf, stored, write } from "../judge.ts";
 
 /** What the API server does with the objects beyond taking or refusing them. */

@@ -1,4 +1,4 @@
-import { type CreateCase, cluster } from "../case.ts";
+import { type CreateCase, cluster } from "../../harness/kubernetes/case.ts";
 import { backupCases } from "./backup.ts";
 import { balancingCases } from "./balancing.ts";
 import { consoleCases } from "./console.ts";

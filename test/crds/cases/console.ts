@@ -1,4 +1,4 @@
-import { type CreateCase, cluster, type Value } from "../case.ts";
+import { type CreateCase, cluster, type Value } from "../../harness/kubernetes/case.ts";
 
 const create = (says: string, spec: Value, refused?: string): CreateCase => ({
   says: `a console with ${says}`,

@@ -9,7 +9,7 @@ import { createClaim } from "../../../operator/reconcilers/cluster/actions/creat
 import { lacksExpansion } from "../../../operator/reconcilers/cluster/actions/refusals.ts";
 import { objectionTo } from "../../../operator/reconcilers/cluster/actions/successor.ts";
 import { claimOf } from "../../../operator/reconcilers/cluster/plans/storage-plan.ts";
-import type { ApiServer } from "../api-server.ts";
+import type { ApiServer } from "../../harness/kubernetes/api-server.ts";
 import type { Behaviour } from "./behaviour.ts";
 
 const GIB = 2 ** 30;

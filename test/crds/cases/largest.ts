@@ -1,8 +1,8 @@
 import { until } from "#testing/until.ts";
 import type { Schema } from "../../../operator/resources/schema.ts";
 import { SPEC_SCHEMAS } from "../../../operator/resources/unknown-fields.ts";
-import type { Value } from "../case.ts";
-import { pathOf, replaceSchema, schemaOf } from "../installed.ts";
+import type { Value } from "../../harness/kubernetes/case.ts";
+import { pathOf, replaceSchema, schemaOf } from "../../harness/kubernetes/installed.ts";
 import { faultOf, objectOf } from "../judge.ts";
 import type { Behaviour } from "./behaviour.ts";
 import { loose } from "./ratcheting.ts";

@@ -1,6 +1,6 @@
 import { isObject } from "#base/shape.ts";
 import { podAdditionFields } from "../../../operator/resources/pod-additions.ts";
-import { type CreateCase, cluster, type Kind, type StatusCase, type Value } from "../case.ts";
+import { type CreateCase, cluster, type Kind, type StatusCase, type Value } from "../../harness/kubernetes/case.ts";
 import {
   wholeCluster,
   wholeClusterStatus,

@@ -1,7 +1,7 @@
 import { until } from "#testing/until.ts";
-import type { ApiServer } from "../api-server.ts";
-import { cluster, topic, type Value } from "../case.ts";
-import { pathOf, replaceSchema, schemaOf } from "../installed.ts";
+import type { ApiServer } from "../../harness/kubernetes/api-server.ts";
+import { cluster, topic, type Value } from "../../harness/kubernetes/case.ts";
+import { pathOf, replaceSchema, schemaOf } from "../../harness/kubernetes/installed.ts";
 import { faultOf, objectOf, stored, write } from "../judge.ts";
 import type { Behaviour } from "./behaviour.ts";
 

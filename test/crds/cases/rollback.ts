@@ -1,6 +1,6 @@
 import { until } from "#testing/until.ts";
-import { cluster, type Value } from "../case.ts";
-import { pathOf, replaceSchema, schemaOf } from "../installed.ts";
+import { cluster, type Value } from "../../harness/kubernetes/case.ts";
+import { pathOf, replaceSchema, schemaOf } from "../../harness/kubernetes/installed.ts";
 import { faultOf, objectOf, stored, write } from "../judge.ts";
 import type { Behaviour } from "./behaviour.ts";
 

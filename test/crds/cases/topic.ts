@@ -1,4 +1,4 @@
-import { type CreateCase, topic } from "../case.ts";
+import { type CreateCase, topic } from "../../harness/kubernetes/case.ts";
 
 const create = (says: string, over: Record<string, unknown>, rest: Partial<CreateCase> = {}): CreateCase => ({
   says,

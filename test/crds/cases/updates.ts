@@ -1,4 +1,4 @@
-import { cluster, topic, type UpdateCase } from "../case.ts";
+import { cluster, topic, type UpdateCase } from "../../harness/kubernetes/case.ts";
 import { restoreUpdateCases } from "./backup.ts";
 
 const ofCluster = (says: string, before: object, after: object, refused?: string): UpdateCase => ({

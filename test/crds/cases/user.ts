@@ -1,4 +1,4 @@
-import { type CreateCase, type UpdateCase, user } from "../case.ts";
+import { type CreateCase, type UpdateCase, user } from "../../harness/kubernetes/case.ts";
 
 const create = (says: string, over: Record<string, unknown>, rest: Partial<CreateCase> = {}): CreateCase => ({
   says,

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import type { V1Pod } from "@kubernetes/client-node";
 import { parse } from "yaml";
 import { until } from "#testing/until.ts";
-import type { ApiServer } from "../api-server.ts";
+import type { ApiServer } from "../../harness/kubernetes/api-server.ts";
 import { faultOf } from "../judge.ts";
 
 const EXAMPLE = new URL("../../../examples/pods/in-zone.yaml", import.meta.url);

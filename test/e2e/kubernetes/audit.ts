@@ -1,6 +1,6 @@
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
-import { auditLogFile } from "./cluster/settings.ts";
+import { auditLogFile } from "../../harness/kubernetes/settings.ts";
 
 interface AuditedWrite {
   readonly verb: string;

@@ -1,6 +1,6 @@
 import path from "node:path";
 import { inNode } from "./cluster/docker.ts";
-import { until } from "./cluster/shell.ts";
+import { until } from "../../harness/kubernetes/shell.ts";
 import { locationOf } from "./infrastructure/provisioner.ts";
 import type { Kube } from "./kube.ts";
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { startSeaweedFs } from "../../../bench/systems/seaweedfs.ts";
+import { startSeaweedFs } from "../../harness/object-store/seaweedfs.ts";
 import { ownAddress } from "./scenario-container.ts";
 
 export interface BridgedStore {

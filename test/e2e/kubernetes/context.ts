@@ -1,7 +1,7 @@
 import { type Admin, Kafka, logLevel } from "kafkajs";
 import { faultOf, readBack } from "./checker.ts";
-import { CONTROL_PLANE } from "./cluster/settings.ts";
-import { run, until } from "./cluster/shell.ts";
+import { CONTROL_PLANE } from "../../harness/kubernetes/settings.ts";
+import { run, until } from "../../harness/kubernetes/shell.ts";
 import { GROUP, isPodReady, type Kube, OPERATOR_NAME, type Place, VERSION } from "./kube.ts";
 import { hasJava, javaLanes } from "./java-lanes.ts";
 import { Load, type LoadFigures, type LoadTarget } from "./load.ts";

@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import path from "node:path";
-import { OLDEST_RELEASE } from "../../compat/releases.ts";
+import { OLDEST_RELEASE } from "../../harness/releases.ts";
 import { importEverywhere } from "./cluster/cluster.ts";
-import { cacheFolder } from "./cluster/settings.ts";
-import { run } from "./cluster/shell.ts";
+import { cacheFolder } from "../../harness/kubernetes/settings.ts";
+import { run } from "../../harness/kubernetes/shell.ts";
 
 const root = path.join(import.meta.dirname, "../../..");
 

@@ -2,7 +2,7 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { inspect } from "node:util";
 import { inNode } from "./cluster/docker.ts";
-import { stateFolder } from "./cluster/settings.ts";
+import { stateFolder } from "../../harness/kubernetes/settings.ts";
 import { GROUP, type Kube } from "./kube.ts";
 import { runningNodes } from "./nodes.ts";
 

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { pipeline } from "node:stream";
 import { CustomObjectsApi } from "@kubernetes/client-node";
-import { run } from "./cluster/shell.ts";
+import { run } from "../../harness/kubernetes/shell.ts";
 import type { Kube } from "./kube.ts";
 
 const MODULE = "sigs.k8s.io/gateway-api@v1.5.1";

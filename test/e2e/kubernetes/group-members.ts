@@ -1,6 +1,6 @@
-import { committedOffsets } from "../admin-offsets.ts";
-import { type Consumer, Kafka, logLevel } from "../kafkajs.ts";
-import { until } from "./cluster/shell.ts";
+import { committedOffsets } from "../../harness/clients/admin-offsets.ts";
+import { type Consumer, Kafka, logLevel } from "../../harness/clients/kafkajs.ts";
+import { until } from "../../harness/kubernetes/shell.ts";
 import type { LoadTarget } from "./load.ts";
 
 const MEMBERS = 3;

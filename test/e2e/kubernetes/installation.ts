@@ -1,7 +1,7 @@
 /* What a program on kind's network needs first: routes and names of pods, the chart, and a Cluster of three brokers. */
 import path from "node:path";
-import { stateFolder } from "./cluster/settings.ts";
-import { until } from "./cluster/shell.ts";
+import { stateFolder } from "../../harness/kubernetes/settings.ts";
+import { until } from "../../harness/kubernetes/shell.ts";
 import { Context } from "./context.ts";
 import { GROUP, Kube, OPERATOR_NAME, VERSION } from "./kube.ts";
 import { resolvePodNames } from "./names.ts";

@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import path from "node:path";
 import { createInterface } from "node:readline";
-import { javaArguments, kafkaJars } from "../../../bench/systems/jars.ts";
-import { HarnessError } from "./cluster/shell.ts";
+import { javaArguments, kafkaJars } from "../../harness/systems/jars.ts";
+import { HarnessError } from "../../harness/kubernetes/shell.ts";
 import type { Lane, LoadTarget } from "./load.ts";
 
 const END_LIMIT_MS = 60_000;

@@ -7,7 +7,7 @@ import {
   type V1Namespace,
   type V1Pod,
 } from "@kubernetes/client-node";
-import { run, until } from "./cluster/shell.ts";
+import { run, until } from "../../harness/kubernetes/shell.ts";
 
 export const GROUP = "tidemark.dev";
 export const VERSION = "v1alpha1";

@@ -1,8 +1,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { bringUp, importEverywhere } from "./cluster/cluster.ts";
-import { CONTROL_PLANE, imageFile, kubeconfigFile, stateFolder } from "./cluster/settings.ts";
-import { HarnessError, run } from "./cluster/shell.ts";
+import { CONTROL_PLANE, imageFile, kubeconfigFile, stateFolder } from "../../harness/kubernetes/settings.ts";
+import { HarnessError, run } from "../../harness/kubernetes/shell.ts";
 import { addressOf } from "./nodes.ts";
 import { runInContainer } from "./scenario-container.ts";
 

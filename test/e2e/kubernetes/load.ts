@@ -1,7 +1,7 @@
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { Kafka, logLevel, type Producer } from "kafkajs";
-import { until } from "./cluster/shell.ts";
+import { until } from "../../harness/kubernetes/shell.ts";
 import { PLACE_HEADER } from "../../../examples/demo/lanes.ts";
 import type { SocketRequest } from "../../../examples/demo/wire-tap.ts";
 import { type Credentials, settingsOf } from "./secured-client.ts";

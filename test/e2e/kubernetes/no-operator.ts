@@ -1,6 +1,6 @@
 import path from "node:path";
 import type { V1Pod } from "@kubernetes/client-node";
-import { run, until } from "./cluster/shell.ts";
+import { run, until } from "../../harness/kubernetes/shell.ts";
 import type { Context } from "./context.ts";
 
 const COMMAND = path.join(import.meta.dirname, "../../../cli/main.ts");

@@ -1,8 +1,8 @@
 import type { V1Pod } from "@kubernetes/client-node";
 import { importImage } from "./cluster/cluster.ts";
 import { docker, inNode } from "./cluster/docker.ts";
-import { CLUSTER_LABEL, CONTROL_PLANE, imageFile, type NodePlace } from "./cluster/settings.ts";
-import { until } from "./cluster/shell.ts";
+import { CLUSTER_LABEL, CONTROL_PLANE, imageFile, type NodePlace } from "../../harness/kubernetes/settings.ts";
+import { until } from "../../harness/kubernetes/shell.ts";
 import { type Kube, nodeOf } from "./kube.ts";
 
 /* A node of kind is a container with the Node's name. Everything here works on kind's official node image too. */

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { run as runToEnd } from "./cluster/shell.ts";
+import { run as runToEnd } from "../../harness/kubernetes/shell.ts";
 
 /** An authority of a person's own, which signs as many certificates as are wanted. */
 export class OwnAuthority {

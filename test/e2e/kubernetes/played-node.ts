@@ -6,7 +6,7 @@ import type { ApiClient } from "../../../operator/adapters/kubernetes/api-client
 import { objectPath } from "../../../operator/adapters/kubernetes/paths.ts";
 import { WatchCache } from "../../../operator/adapters/kubernetes/watch-cache.ts";
 import { type KubernetesObject, objectNameOf } from "../../../operator/ports/kubernetes.ts";
-import { call } from "../../scale/venue.ts";
+import { call } from "../../harness/played-cluster/venue.ts";
 import { ownAddress } from "./scenario-container.ts";
 
 const NAME = "played";

@@ -4,7 +4,7 @@ import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { runPrometheus } from "../../../tools/run-prometheus.ts";
-import { until } from "./cluster/shell.ts";
+import { until } from "../../harness/kubernetes/shell.ts";
 
 /** What of an alert of Prometheus' API is looked at. */
 interface FoundAlert {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Admin } from "kafkajs";
-import { until } from "./cluster/shell.ts";
+import { until } from "../../harness/kubernetes/shell.ts";
 import { type Context, figuresOf } from "./context.ts";
 import { nodeOf, type Place } from "./kube.ts";
 import { Load, type LoadTarget } from "./load.ts";

@@ -2,8 +2,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { networkInterfaces, userInfo } from "node:os";
 import { docker, dockerEnvironment } from "./cluster/docker.ts";
-import { CLUSTER_LABEL, CLUSTER_NAME, CONTROL_PLANE, SERVICE_RANGE } from "./cluster/settings.ts";
-import { HarnessError } from "./cluster/shell.ts";
+import { CLUSTER_LABEL, CLUSTER_NAME, CONTROL_PLANE, SERVICE_RANGE } from "../../harness/kubernetes/settings.ts";
+import { HarnessError } from "../../harness/kubernetes/shell.ts";
 import { addressOf, nodeImage } from "./nodes.ts";
 import type { Routes } from "./routes.ts";
 

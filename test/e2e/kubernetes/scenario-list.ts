@@ -1,6 +1,6 @@
 import { readdirSync } from "node:fs";
 import path from "node:path";
-import { HarnessError } from "./cluster/shell.ts";
+import { HarnessError } from "../../harness/kubernetes/shell.ts";
 import type { Scenario } from "./context.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type { V1Pod } from "@kubernetes/client-node";
 import path from "node:path";
-import { until } from "./cluster/shell.ts";
+import { until } from "../../harness/kubernetes/shell.ts";
 import { type Context, figuresOf } from "./context.ts";
 import { isPodReady } from "./kube.ts";
 

@@ -1,6 +1,6 @@
 /* Helpers for the scenarios that expand, replace or rescue volumes. */
 import type { V1PersistentVolumeClaim } from "@kubernetes/client-node";
-import { until } from "./cluster/shell.ts";
+import { until } from "../../harness/kubernetes/shell.ts";
 import { killContainer } from "./containers.ts";
 import type { Context } from "./context.ts";
 import { SWITCHES_NAME, SWITCHES_NAMESPACE, type Switch } from "./infrastructure/switches.ts";

@@ -4,7 +4,7 @@ import { Ajv2020 } from "ajv/dist/2020.js";
 import { isObject } from "#base/shape.ts";
 import { jsonSchema } from "#schemas/json/language.ts";
 import { sampleCount } from "#testing/sample.ts";
-import { SeededRandom } from "../../simulation/world/random.ts";
+import { SeededRandom } from "../../harness/random.ts";
 import { documentFor } from "./generated-documents.ts";
 import { copyOf, type Keywords, NEGATING, SchemaGenerator, subschemasOf } from "./generated-schemas.ts";
 

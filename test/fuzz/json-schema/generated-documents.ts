@@ -1,5 +1,5 @@
 import { isObject } from "#base/shape.ts";
-import type { SeededRandom } from "../../simulation/world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import { type Keywords, NAMES, NUMBERS, pick, STRINGS, TYPES } from "./generated-schemas.ts";
 
 const DEPTH_MAX = 4;

@@ -1,5 +1,5 @@
 import { isObject } from "#base/shape.ts";
-import type { SeededRandom } from "../../simulation/world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 export type Schema = boolean | Keywords;
 export type Keywords = Record<string, unknown>;

@@ -3,8 +3,8 @@ import type { Api } from "#protocol/api.ts";
 import { encodeRequest, joined, readRequestHeaderRest, SIZE_BYTES } from "#protocol/frame.ts";
 import { Reader } from "#protocol/reader.ts";
 import { decodedBytesOf, limitRequest } from "#protocol/request-limits.ts";
-import { versionsOf } from "../../protocol/declared-apis.ts";
-import { sampleMessage } from "../../protocol/sample-message.ts";
+import { versionsOf } from "../../harness/protocol/declared-apis.ts";
+import { sampleMessage } from "../../harness/protocol/sample-message.ts";
 import type { Sample, Target } from "../target.ts";
 
 /** API key, version and correlation id: another key or version is another target. */

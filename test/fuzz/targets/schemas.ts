@@ -5,8 +5,8 @@ import { languages } from "#schemas/languages.ts";
 import { REFERENCES, VALID } from "#schemas/protobuf/testing/examples.ts";
 import { generatedFile, mutatedFile } from "#schemas/protobuf/testing/generated-file.ts";
 import type { CanonicalSchema, SchemaLanguage, SchemaSource } from "#schemas/schema-language.ts";
-import { avroPair } from "../../avro-java/pairs.ts";
-import { SeededRandom } from "../../simulation/world/random.ts";
+import { avroPair } from "../../harness/avro-pairs.ts";
+import { SeededRandom } from "../../harness/random.ts";
 import type { Target } from "../target.ts";
 
 type References = SchemaSource["references"];

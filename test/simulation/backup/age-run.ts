@@ -13,7 +13,7 @@ import type { BrokerSlot } from "../world/hosts.ts";
 import { SimulatedNetwork } from "../world/network.ts";
 import { SimulatedObjectStore } from "../world/object-store.ts";
 import { WALL_START_MS } from "../world/process.ts";
-import { SeededRandom } from "../world/random.ts";
+import { SeededRandom } from "../../harness/random.ts";
 import { Scheduler } from "../world/scheduler.ts";
 import { DrivenCluster } from "./driven-cluster.ts";
 import { retried } from "./restored-reads.ts";

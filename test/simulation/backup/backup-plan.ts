@@ -2,7 +2,7 @@ import type { BackupSettings } from "#contract/backup.ts";
 import type { BackupOptions } from "#contract/backup-options.ts";
 import type { TieringFaultName, TieringPlan } from "../tiering/tiering-plan.ts";
 import type { TopicPlan } from "../workload.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 /** A run costs far more than a restore. */
 export const RESTORES_IN_RUN = 8;

@@ -2,7 +2,7 @@ import type { TopicRow } from "#contract/rows.ts";
 import { ClusterClient } from "../clients/cluster-client.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
 import { Machine, SimulatedProcess } from "../world/process.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 /** Every step of a restore must end within this time. */
 const STEP_MS_MAX = 60_000;

@@ -1,7 +1,7 @@
 import type { RestoreTarget } from "#contract/backup.ts";
 import { OFFSETS_TOPIC, SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import type { PartitionBackup } from "../../../broker/backup/format/restore-point.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { BucketHistory, StoredPoint } from "./bucket-history.ts";
 import type { SourceHistory } from "./expectation.ts";
 

@@ -1,7 +1,7 @@
 import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { StoreLink } from "../world/object-store.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { RestoredCluster } from "./restored-cluster.ts";
 
 const kinds = [

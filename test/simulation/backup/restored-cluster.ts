@@ -8,7 +8,7 @@ import { MetadataOracle } from "../oracle/metadata-oracle.ts";
 import { SimulatedCluster } from "../world/cluster.ts";
 import { SimulatedNetwork } from "../world/network.ts";
 import { type Bucket, SimulatedObjectStore } from "../world/object-store.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import { Scheduler } from "../world/scheduler.ts";
 import { DrivenCluster, RestoreViolation } from "./driven-cluster.ts";
 

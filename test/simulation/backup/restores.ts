@@ -16,7 +16,7 @@ import type { SchemaIds } from "../oracle/invariant-34-schema-ids.ts";
 import { type Ancestor, checkSchemas, lastRecordMsOf } from "../schemas/restored-schemas.ts";
 import type { Bucket } from "../world/object-store.ts";
 import { SKEW_MS_MAX } from "../world/process.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { Scheduler } from "../world/scheduler.ts";
 import { appendRecords, untilBackedUp } from "./continued-cluster.ts";
 import { expectationOf, type SourceHistory } from "./expectation.ts";

@@ -17,7 +17,7 @@ import type { SimulatedCluster } from "../world/cluster.ts";
 import type { Connection } from "../world/network.ts";
 import type { SimulatedObjectStore } from "../world/object-store.ts";
 import { WALL_START_MS } from "../world/process.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { Scheduler } from "../world/scheduler.ts";
 import { RESTORES_IN_RUN } from "./backup-plan.ts";
 import { BucketHistory, type StoredPoint } from "./bucket-history.ts";

@@ -6,7 +6,7 @@ import { checkNewProducers, checkRestoredOutcomes, type MirrorHistory } from "..
 import { nameOfLog } from "../oracle/invariant-23-restored-records.ts";
 import { RESTORED_TRANSACTIONS, RestoredTransactions } from "../oracle/invariant-24-restored-transactions.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { StoredPoint } from "./bucket-history.ts";
 import { appendRecords } from "./continued-cluster.ts";
 import { DrivenCluster, RestoreViolation } from "./driven-cluster.ts";

@@ -2,7 +2,7 @@ import type { Address } from "#ports/network.ts";
 import { metadata } from "#protocol/apis/03-metadata.ts";
 import type { SimulatedNetwork } from "../world/network.ts";
 import type { SimulatedProcess } from "../world/process.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import { KafkaConnection } from "./connection.ts";
 
 export interface PartitionView {

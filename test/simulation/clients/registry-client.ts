@@ -3,7 +3,7 @@ import type { RegistryRequest, RegistryResponse, SchemaBody, VersionBody } from 
 import type { SchemaId, SchemaIds } from "../oracle/invariant-34-schema-ids.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
 import type { BrokerSlot } from "../world/hosts.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 /** Shorter than a broker's own retries, so that some requests take effect after their client has given up. */
 const TIMEOUT_MS = 3000;

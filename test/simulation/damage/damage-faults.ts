@@ -10,7 +10,7 @@ import type { SimulatedCluster } from "../world/cluster.ts";
 import type { Operation } from "../world/disk.ts";
 import { FileNode, type FolderNode } from "../world/disk-nodes.ts";
 import type { BrokerSlot } from "../world/hosts.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { DamagePlan } from "./damage-plan.ts";
 import { FaultModel, isPartOf, hasTopicIdFile, keepsTopicIds } from "./fault-model.ts";
 import { type FileFault, type FileFaultName, fileFaults } from "./file-faults.ts";

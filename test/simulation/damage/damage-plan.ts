@@ -1,4 +1,4 @@
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { FileFaultName } from "./file-faults.ts";
 
 const kindWeights = {

@@ -1,6 +1,6 @@
 import type { MirroredBatch } from "../oracle/mirrored-batch.ts";
 import { type FileNode, PAGE_BYTES, SECTOR_BYTES } from "../world/disk-nodes.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 /** What one fault does to one file. */
 export interface FileFault {

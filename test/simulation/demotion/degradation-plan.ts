@@ -1,6 +1,6 @@
 import type { RunPlan } from "../plan.ts";
 import type { TopicPlan } from "../workload.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import { PROBATION_MS, SCENARIOS } from "./scenarios.ts";
 
 /** By broker: its node. */

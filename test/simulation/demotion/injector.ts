@@ -2,7 +2,7 @@ import type { SimulatedCluster } from "../world/cluster.ts";
 import type { BrokerSlot } from "../world/hosts.ts";
 import type { Way } from "../world/network.ts";
 import type { SimulatedProcess } from "../world/process.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 type Hosts = readonly { readonly host: number }[];
 

@@ -1,6 +1,6 @@
 import type { SimulatedClient } from "../workload.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 /** Share of the seeds in which an administrator demotes brokers. */
 const ACTIVE_SHARE = 0.3;

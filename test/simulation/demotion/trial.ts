@@ -4,7 +4,7 @@ import type { BrokerRecord } from "../../../controller/machine/state.ts";
 import type { Facts } from "../oracle/facts.ts";
 import type { SimulatedClient, TopicPlan } from "../workload.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { Injector } from "./injector.ts";
 
 export const POLL_MS = 100;

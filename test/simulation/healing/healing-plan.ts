@@ -1,5 +1,5 @@
 import { DEFAULT_BALANCING, type MoveOptions } from "#contract/balancing.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 export const COOLDOWN_MS = 6000;
 /** Of the seeds with outages and without an obstacle. */

@@ -6,7 +6,7 @@ import { notReplicated, notReturned } from "../oracle/invariant-30-replication-r
 import type { SimulatedClient } from "../workload.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
 import type { BrokerSlot } from "../world/hosts.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import { COOLDOWN_MS, type HealingPlan } from "./healing-plan.ts";
 
 const GIBIBYTE = 2 ** 30;

@@ -3,7 +3,7 @@ import type { AdminClient } from "../../../client/admin/admin-client.ts";
 import { GroupMember } from "../../../client/consumer/group-member.ts";
 import { type Committed, commitOffsets, fetchOffsets } from "../../../client/group-offsets.ts";
 import type { Connection } from "../../../client/network/connection.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import { until, untilDone } from "./retries.ts";
 import type { World } from "./world.ts";
 

@@ -2,7 +2,7 @@ import { isTidemarkError } from "#base/errors.ts";
 import type { Logger } from "#base/logging.ts";
 import { runMirror } from "../../../mirror/mirror.ts";
 import type { SimulatedProcess } from "../world/process.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import { ResponseFaults } from "./response-faults.ts";
 import { untilDone } from "./retries.ts";
 import type { World } from "./world.ts";

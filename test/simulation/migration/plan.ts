@@ -1,5 +1,5 @@
 import type { TopicPlan } from "../workload.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 export const FAULTS_FROM_MS = 2000;
 export const FAULTS_UNTIL_MS = 40_000;

@@ -5,7 +5,7 @@ import { LateRepeats } from "../clients/late-repeats.ts";
 import { SimulatedProducer } from "../clients/producer.ts";
 import { dialects, type Outcome, TransactionalProducer } from "../clients/transactional-producer.ts";
 import type { TopicPlan } from "../workload.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import { isCompacted } from "./plan.ts";
 import type { World } from "./world.ts";
 

@@ -6,7 +6,7 @@ import { listGroups } from "#protocol/apis/16-list-groups.ts";
 import { decodeResponse, encodeResponse, SIZE_BYTES } from "#protocol/frame.ts";
 import { BATCH_HEADER_BYTES, BATCH_MAGIC_END, batchPositions, sizeBytesOf } from "#protocol/records/record-batch.ts";
 import type { ResponseFilter } from "../world/client-ports.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { World } from "./world.ts";
 
 const UNKNOWN_TOPIC = { errorCode: kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION, topicId: NO_TOPIC_ID, partitions: [] };

@@ -9,7 +9,7 @@ import { clientPortsOf, type ResponseFilter } from "../world/client-ports.ts";
 import { SimulatedCluster } from "../world/cluster.ts";
 import { SimulatedNetwork } from "../world/network.ts";
 import type { SimulatedProcess } from "../world/process.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { Scheduler } from "../world/scheduler.ts";
 import { CommittedLogs } from "./committed-logs.ts";
 import { brokerConfigOf, type MigrationPlan } from "./plan.ts";

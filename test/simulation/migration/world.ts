@@ -1,5 +1,5 @@
 import { Machine, SimulatedProcess } from "../world/process.ts";
-import { SeededRandom } from "../world/random.ts";
+import { SeededRandom } from "../../harness/random.ts";
 import { Scheduler } from "../world/scheduler.ts";
 import { type MigrationPlan, planOf } from "./plan.ts";
 import { Side } from "./side.ts";

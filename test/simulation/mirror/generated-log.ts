@@ -3,7 +3,7 @@ import { endMarker } from "#protocol/records/end-marker.ts";
 import { lastOffsetDeltaOf, stampPosition } from "#protocol/records/record-batch.ts";
 import { buildBatch, type RecordDraft } from "#protocol/records/record-batch-builder.ts";
 import { filterBatch } from "#protocol/records/record-filter.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 /** The target issues the same ids. Later ids belong to producers that write one batch. */
 const IDEMPOTENT_IDS = [0, 3];

@@ -1,6 +1,6 @@
 import type { TieringPlan } from "../tiering/tiering-plan.ts";
 import type { TopicPlan } from "../workload.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 export const MIRRORED_TOPIC = "mirrored";
 /** The producers that a broker has memory for; see world/few-producers.ts. */

@@ -9,7 +9,7 @@ import type { Facts } from "../oracle/facts.ts";
 import { MirroredLog, PRODUCER_MEMORY, PRODUCERS_FORGOTTEN } from "../oracle/invariant-37-mirrored-logs.ts";
 import type { SimulatedClient } from "../workload.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import { batchOfCollision, type Collision, produceColliding } from "./colliding-producer.ts";
 import { GeneratedLog } from "./generated-log.ts";
 import { MIRRORED_TOPIC, type MirrorPlan, PRODUCERS_MAX } from "./mirror-plan.ts";

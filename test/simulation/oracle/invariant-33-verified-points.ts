@@ -1,6 +1,6 @@
 import type { StoredPoint } from "../backup/bucket-history.ts";
 import type { Bucket } from "../world/object-store.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import { pointProblem } from "./invariant-28-intact-points.ts";
 
 /* A restore point that passes verification restores, whatever the store had lost before. */

@@ -5,7 +5,7 @@ import type { SourceHistory } from "../backup/expectation.ts";
 import { retried } from "../backup/restored-reads.ts";
 import { CONTEXTS, RegistryClient } from "../clients/registry-client.ts";
 import { nameOfId, SchemaIds } from "../oracle/invariant-34-schema-ids.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 const RESTORED_SCHEMAS = 36;
 /** Of the ids after the restore point, the first ones are looked up: a restored cluster would issue those next. */

@@ -13,7 +13,7 @@ import {
 } from "../oracle/invariant-34-schema-ids.ts";
 import type { SimulatedClient } from "../workload.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 const IMPORTING_SHARE = 0.5;
 const SUBJECT_COUNT = 6;

@@ -6,7 +6,7 @@ import {
 } from "../../../operator/adapters/kubernetes/shard-objects.ts";
 import { FakeApi } from "../../../operator/adapters/kubernetes/testing/fake-shard-objects.ts";
 import type { SimulatedProcess } from "../world/process.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { Scheduler } from "../world/scheduler.ts";
 
 /** How likely each fault is, for one request. */

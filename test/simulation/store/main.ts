@@ -1,7 +1,7 @@
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { releasedCheckout } from "#testing/checkout.ts";
-import { OLDEST_RELEASE } from "../../compat/releases.ts";
+import { OLDEST_RELEASE } from "../../harness/releases.ts";
 import { injectBug } from "../plants/hook.ts";
 import type { StoreRunOptions } from "./run.ts";
 

@@ -12,7 +12,7 @@ import { ShardStore, type ShardStoreOptions } from "../../../operator/adapters/k
 import { after, commitOf, takeoverOf } from "../../../operator/adapters/kubernetes/testing/commits.ts";
 import { FakeShardObjects } from "../../../operator/adapters/kubernetes/testing/fake-shard-objects.ts";
 import { Machine, SimulatedProcess } from "../world/process.ts";
-import { SeededRandom } from "../world/random.ts";
+import { SeededRandom } from "../../harness/random.ts";
 import { Scheduler } from "../world/scheduler.ts";
 import { NO_FAULTS, SimulatedApi } from "./api.ts";
 import { StoreOracle } from "./oracle.ts";

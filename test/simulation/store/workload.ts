@@ -2,7 +2,7 @@ import { brokerId, partitionEpoch } from "#base/ids.ts";
 import type { Change } from "../../../controller/machine/changes.ts";
 import type { State } from "../../../controller/machine/state.ts";
 import { brokerLost, topicDeleted, topicCreated } from "../../../operator/adapters/kubernetes/testing/commits.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 const TOPICS_MAX = 5;
 

@@ -4,7 +4,7 @@ import { notTiered } from "../oracle/tiering-at-end.ts";
 import type { TopicPlan } from "../workload.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
 import { type ObjectStoreListener, SimulatedObjectStore } from "../world/object-store.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import { StoreFaults } from "./store-faults.ts";
 import { TieringFaults, type TieringSetting } from "./tiering-faults.ts";
 

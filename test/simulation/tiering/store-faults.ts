@@ -1,6 +1,6 @@
 import type { SimulatedCluster } from "../world/cluster.ts";
 import type { SimulatedObjectStore } from "../world/object-store.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 const OF_TIERING = ["fill", "unmount", "loseObjects"] as const;
 const OF_BACKUP = [...OF_TIERING, "disableBackup", "disableBackup", "jumpClock"] as const;

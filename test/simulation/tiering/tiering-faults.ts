@@ -6,7 +6,7 @@ import type { SimulatedClient } from "../workload.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
 import type { BrokerSlot } from "../world/hosts.ts";
 import { type SimulatedObjectStore, StoreLink } from "../world/object-store.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { TieringPlan } from "./tiering-plan.ts";
 
 /** The request that `deposeUploader` waits for: the put of such an object, or a list. */

@@ -1,6 +1,6 @@
 import type { TopicPlan } from "../workload.ts";
 import { LATE_MS_MAX } from "../world/object-store.ts";
-import type { SeededRandom } from "../world/random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 const kindWeights = {
   slowStore: 2,

@@ -1,6 +1,6 @@
 import { type ByteRange, touches, without } from "./byte-ranges.ts";
 import { WALL_START_MS } from "./process.ts";
-import type { SeededRandom } from "./random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 export const SECTOR_BYTES = 512;
 export const PAGE_BYTES = 4096;

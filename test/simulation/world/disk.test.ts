@@ -2,7 +2,7 @@ import { expect, test } from "@jest/globals";
 import type { DiskFile } from "#ports/disk.ts";
 import { Device, SimulatedDisk } from "./disk.ts";
 import { Machine, SimulatedProcess } from "./process.ts";
-import { SeededRandom } from "./random.ts";
+import { SeededRandom } from "../../harness/random.ts";
 import { Scheduler } from "./scheduler.ts";
 import { Volume } from "./volume.ts";
 

@@ -2,7 +2,7 @@ import { expect, test } from "@jest/globals";
 import type { ByteStream, ExchangeResult } from "#ports/network.ts";
 import { SimulatedNetwork } from "./network.ts";
 import { Machine, SimulatedProcess } from "./process.ts";
-import { SeededRandom } from "./random.ts";
+import { SeededRandom } from "../../harness/random.ts";
 import { Scheduler } from "./scheduler.ts";
 import type { StreamHalf } from "./stream.ts";
 

@@ -1,6 +1,6 @@
 import type { Address, ByteStream, ExchangeResult, ExchangeServer, Network, ProbeResult } from "#ports/network.ts";
 import type { SimulatedProcess } from "./process.ts";
-import type { SeededRandom } from "./random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { StreamHalf, type Wire } from "./stream.ts";
 

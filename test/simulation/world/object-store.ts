@@ -7,7 +7,7 @@ import {
   type StoreOperation,
 } from "#ports/testing/memory-object-store.ts";
 import { type SimulatedProcess, WALL_START_MS } from "./process.ts";
-import type { SeededRandom } from "./random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 /** A put or delete that was rejected or repeated takes effect within this time, unless it `isVeryLate`. */

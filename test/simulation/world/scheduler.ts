@@ -1,4 +1,4 @@
-import type { SeededRandom } from "./random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 
 /** Whoever events happen to. A paused owner's events wait; a dead one's never happen. */
 export interface Owner {

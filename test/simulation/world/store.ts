@@ -11,7 +11,7 @@ import type {
   Written,
 } from "../../../controller/store/metadata-store.ts";
 import type { SimulatedProcess } from "./process.ts";
-import type { SeededRandom } from "./random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 /** So few that some returning brokers get what has changed, and others a snapshot. */

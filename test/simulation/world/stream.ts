@@ -3,7 +3,7 @@ import type { ReadPlanner } from "#base/slab-receiver.ts";
 import { EVENTS_FEATURE, FEATURES } from "#contract/features.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { PlannedReads } from "#ports/testing/planned-reads.ts";
-import type { SeededRandom } from "./random.ts";
+import type { SeededRandom } from "../../harness/random.ts";
 import type { Owner, Scheduler } from "./scheduler.ts";
 
 /** Bytes a sender's kernel and the way hold before a writer is told to wait. */

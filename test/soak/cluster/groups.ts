@@ -4,7 +4,7 @@ import { shareFetch } from "#protocol/apis/78-share-fetch.ts";
 import { alterConfigs } from "../../../client/admin/config-requests.ts";
 import { GroupAdmin } from "../../../client/admin/group-admin.ts";
 import type { GroupType } from "../../../console/api/groups.ts";
-import { joinGroup } from "../../console/group-members.ts";
+import { joinGroup } from "../../harness/clients/group-members.ts";
 import { type Cycle, eventually, step } from "./cycle.ts";
 import { partitionsOf } from "./records.ts";
 

@@ -1,8 +1,8 @@
 import { until } from "#testing/until.ts";
 import { SHARED_ROWS_MAX } from "../../../operator/hosting/cluster-size.ts";
 import { RENEW_PASSWORD_ANNOTATION } from "../../../operator/specs/naming.ts";
-import { PlayedCluster } from "../../scale/played-cluster.ts";
-import type { Venue } from "../../scale/venue.ts";
+import { PlayedCluster } from "../../harness/played-cluster/played-cluster.ts";
+import type { Venue } from "../../harness/played-cluster/venue.ts";
 import { NAMESPACE, Namespace } from "./namespace.ts";
 
 /** One of this many Clusters is large enough for its controller to move to a thread. */

@@ -1,7 +1,7 @@
 import { collectionPath, objectPath } from "../../../operator/adapters/kubernetes/paths.ts";
 import { type Kind, type KubernetesObject, kinds } from "../../../operator/ports/kubernetes.ts";
 import { CLUSTER_LABEL } from "../../../operator/specs/naming.ts";
-import { call, type Venue, whenSaid } from "../../scale/venue.ts";
+import { call, type Venue, whenSaid } from "../../harness/played-cluster/venue.ts";
 import type { Measures } from "../sampler.ts";
 
 export const NAMESPACE = "soak";

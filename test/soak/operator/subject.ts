@@ -1,6 +1,6 @@
 import { until } from "#testing/until.ts";
-import { ControlPlane, withMemory } from "../../scale/control-plane.ts";
-import type { OperatorProcess } from "../../scale/operator-process.ts";
+import { ControlPlane, withMemory } from "../../harness/played-cluster/control-plane.ts";
+import type { OperatorProcess } from "../../harness/played-cluster/operator-process.ts";
 import type { Exception } from "../growth.ts";
 import { type Measures, ownedBy, seriesOf } from "../sampler.ts";
 import type { StartSubject } from "../subject.ts";

@@ -1,5 +1,5 @@
 /*
- * @confluentinc/kafka-javascript (librdkafka), told what to do by test/conformance/driver.ts. JavaScript, since it is
+ * @confluentinc/kafka-javascript (librdkafka), told what to do by test/harness/clients/driver.ts. JavaScript, since it is
  * built with the headers of the system's Node, and run by that.
  */
 import { text } from "node:stream/consumers";

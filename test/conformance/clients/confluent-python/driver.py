@@ -1,4 +1,4 @@
-"""confluent-kafka-python (librdkafka), told what to do by test/conformance/driver.ts."""
+"""confluent-kafka-python (librdkafka), told what to do by test/harness/clients/driver.ts."""
 
 import itertools
 import os

@@ -1,4 +1,4 @@
-"""Runs the tasks of test/slow-link/tasks.ts."""
+"""Runs the tasks of test/harness/client-trials/tasks.ts."""
 import itertools
 import json
 import logging

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 )
 
-// historian polls and sends in transactions, and prints the events of test/histories/history.ts. It announces a send
+// historian polls and sends in transactions, and prints the events of test/harness/histories/history.ts. It announces a send
 // or a commit before it makes it, so that it may be killed at any moment.
 type historian struct {
 	task

@@ -1,4 +1,4 @@
-// franz-go, told what to do by test/conformance/driver.ts.
+// franz-go, told what to do by test/harness/clients/driver.ts.
 package main
 
 import (
@@ -19,7 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
-// access is who logs in, over TLS; see test/conformance/access.ts.
+// access is who logs in, over TLS; see test/harness/clients/access.ts.
 type access struct {
 	Username    string `json:"username"`
 	Password    string `json:"password"`

@@ -20,7 +20,7 @@ type linkTask struct {
 	sequence                                                    int
 }
 
-// slowLink runs the tasks of test/slow-link/tasks.ts.
+// slowLink runs the tasks of test/harness/client-trials/tasks.ts.
 func slowLink(ctx context.Context, _ task) error {
 	for input := json.NewDecoder(os.Stdin); input.More(); {
 		var t linkTask

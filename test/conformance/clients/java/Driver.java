@@ -33,7 +33,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Apache Kafka's own Java client, told what to do by test/conformance/driver.ts: VERB JSON, answers one line each. */
+/** Apache Kafka's own Java client, told what to do by test/harness/clients/driver.ts: VERB JSON, answers one line each. */
 public class Driver {
     static final ObjectMapper MAPPER = new ObjectMapper();
     static final Duration POLL = Duration.ofMillis(200);

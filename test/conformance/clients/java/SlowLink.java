@@ -18,7 +18,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 
-/** Runs the tasks of test/slow-link/tasks.ts. */
+/** Runs the tasks of test/harness/client-trials/tasks.ts. */
 public class SlowLink {
   private static final ObjectMapper JSON = new ObjectMapper();
   private final JsonNode task;

@@ -1,4 +1,4 @@
-// The driver of segmentio/kafka-go. test/conformance/driver.ts defines its verbs.
+// The driver of segmentio/kafka-go. test/harness/clients/driver.ts defines its verbs.
 package main
 
 import (

@@ -1,4 +1,4 @@
-"""kafka-python, told what to do by test/conformance/driver.ts."""
+"""kafka-python, told what to do by test/harness/clients/driver.ts."""
 
 import os
 import sys

@@ -3,13 +3,13 @@
  *   failover.ts KUBECONFIG IMAGE_TAG ROUNDS
  */
 import type { V1Pod } from "@kubernetes/client-node";
-import { describeMachine } from "../../../../bench/measurement/machine.ts";
-import { summarise } from "../../../../bench/measurement/statistics.ts";
-import { type Broker, metadata } from "../../../../bench/protocol/requests.ts";
-import { withConnection } from "../../../../bench/systems/system.ts";
-import { failoverMs, untilInSync } from "../../../../bench/workloads/probe.ts";
-import { KIND_VERSION, KUBERNETES_VERSION } from "../cluster/settings.ts";
-import { until } from "../cluster/shell.ts";
+import { describeMachine } from "../../../harness/measurement/machine.ts";
+import { summarise } from "../../../harness/measurement/statistics.ts";
+import { type Broker, metadata } from "../../../harness/protocol/requests.ts";
+import { withConnection } from "../../../harness/systems/system.ts";
+import { failoverMs, untilInSync } from "../../../harness/measurement/probe.ts";
+import { KIND_VERSION, KUBERNETES_VERSION } from "../../../harness/kubernetes/settings.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import { killContainer } from "../containers.ts";
 import type { Context } from "../context.ts";
 import { connect, install } from "../installation.ts";

@@ -2,9 +2,9 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import type { Kube } from "../kube.ts";
-import { built, goBuild, goFolder } from "./from-go.ts";
-import { cacheFolder } from "./settings.ts";
-import { run, startDetached, stopDetached } from "./shell.ts";
+import { built, goBuild, goFolder } from "../../../harness/kubernetes/from-go.ts";
+import { cacheFolder } from "../../../harness/kubernetes/settings.ts";
+import { run, startDetached, stopDetached } from "../../../harness/kubernetes/shell.ts";
 
 const MODULE = "github.com/cert-manager/cert-manager";
 const source = path.join(goFolder, "cert-manager");

@@ -1,9 +1,9 @@
 /* Creates and deletes the kind cluster of the Kubernetes tests. */
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
-import { missingForEngine, startEngine, stopEngine } from "../../../docker/engine.ts";
-import { downloadPrograms } from "../../../docker/programs.ts";
-import { type Binaries, ensureBinaries } from "./binaries.ts";
+import { missingForEngine, startEngine, stopEngine } from "../../../harness/docker/engine.ts";
+import { downloadPrograms } from "../../../harness/docker/programs.ts";
+import { type Binaries, ensureBinaries } from "../../../harness/kubernetes/binaries.ts";
 import { configureDns } from "./dns.ts";
 import { docker, dockerEnvironment, enterPrefix, inNetwork, usesOwnEngine } from "./docker.ts";
 import { writeKindConfig } from "./kind-config.ts";
@@ -17,8 +17,17 @@ import {
   KUBERNETES_VERSION,
   nodes,
   stateFolder,
-} from "./settings.ts";
-import { detachedPid, HarnessError, logFileOf, run, type Say, startDetached, stopDetached, timed } from "./shell.ts";
+} from "../../../harness/kubernetes/settings.ts";
+import {
+  detachedPid,
+  HarnessError,
+  logFileOf,
+  run,
+  type Say,
+  startDetached,
+  stopDetached,
+  timed,
+} from "../../../harness/kubernetes/shell.ts";
 
 const OFFICIAL_IMAGE = `kindest/node:v${KUBERNETES_VERSION}`;
 const CREATE_LIMIT_MS = 15 * 60_000;

@@ -1,5 +1,5 @@
 /* Changes to the CoreDNS that kubeadm installs. */
-import { CONTROL_PLANE } from "./settings.ts";
+import { CONTROL_PLANE } from "../../../harness/kubernetes/settings.ts";
 
 // A cached answer would hide for its lifetime that a pod has moved. Names of the world outside do not exist: a refusal
 // instead would make resolvers try again and again. They have a block of their own, because the order of plugins is not

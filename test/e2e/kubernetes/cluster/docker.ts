@@ -1,7 +1,7 @@
 /* The Docker Engine on which the cluster runs: the tests' own if one runs in the state directory, or the machine's. */
-import { findEngine } from "../../../docker/engine.ts";
-import { stateFolder } from "./settings.ts";
-import { run, type RunOptions, tryRun } from "./shell.ts";
+import { findEngine } from "../../../harness/docker/engine.ts";
+import { stateFolder } from "../../../harness/kubernetes/settings.ts";
+import { run, type RunOptions, tryRun } from "../../../harness/kubernetes/shell.ts";
 
 /** The variables with which `docker` and `kind` use that engine. */
 export const dockerEnvironment = (): Readonly<Record<string, string>> => findEngine(stateFolder)?.environment ?? {};

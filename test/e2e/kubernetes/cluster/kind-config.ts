@@ -1,7 +1,7 @@
 /* The cluster's configuration for kind. It does not depend on the node image. */
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { AUDIT_LOG, auditLogFile, CLUSTER_NAME, nodes, stateFolder } from "./settings.ts";
+import { AUDIT_LOG, auditLogFile, CLUSTER_NAME, nodes, stateFolder } from "../../../harness/kubernetes/settings.ts";
 
 const AUDIT_POLICY = "/etc/audit-policy.json";
 

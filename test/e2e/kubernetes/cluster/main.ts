@@ -1,11 +1,11 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import type { Binaries } from "./binaries.ts";
+import type { Binaries } from "../../../harness/kubernetes/binaries.ts";
 import { bringUp, fillCache, importEverywhere, prepareEngine, tearDown, wrappersFolder } from "./cluster.ts";
 import { dockerEnvironment, enterPrefix } from "./docker.ts";
-import { kubeconfigFile, stateFolder } from "./settings.ts";
-import { HarnessError } from "./shell.ts";
+import { kubeconfigFile, stateFolder } from "../../../harness/kubernetes/settings.ts";
+import { HarnessError } from "../../../harness/kubernetes/shell.ts";
 
 const say = (line: string): void => void process.stderr.write(`kube: ${line}\n`);
 const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;

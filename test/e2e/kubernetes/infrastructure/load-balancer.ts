@@ -1,5 +1,5 @@
 import type { V1Service } from "@kubernetes/client-node";
-import { LOAD_BALANCER_RANGE } from "../cluster/settings.ts";
+import { LOAD_BALANCER_RANGE } from "../../../harness/kubernetes/settings.ts";
 import { type ClusterApi, mergePatch } from "./api.ts";
 import type { Switch } from "./switches.ts";
 

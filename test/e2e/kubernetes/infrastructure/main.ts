@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { V1ConfigMap, V1PersistentVolume, V1PersistentVolumeClaim, V1Service } from "@kubernetes/client-node";
-import { kubeconfigFile } from "../cluster/settings.ts";
+import { kubeconfigFile } from "../../../harness/kubernetes/settings.ts";
 import { ClusterApi, codeOf } from "./api.ts";
 import { balanceServices } from "./load-balancer.ts";
 import { ensureStorageClasses, provisionClaims, reclaimVolumes } from "./provisioner.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { parseAllDocuments } from "yaml";
-import { HarnessError, run as runToEnd } from "../cluster/shell.ts";
+import { HarnessError, run as runToEnd } from "../../../harness/kubernetes/shell.ts";
 import { type Context, figuresOf } from "../context.ts";
 import { isPodReady } from "../kube.ts";
 

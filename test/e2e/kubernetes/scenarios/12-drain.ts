@@ -1,4 +1,4 @@
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import { type Context, figuresOf } from "../context.ts";
 import { mayBeEvicted } from "../eviction.ts";
 import { isPodReady, nodeOf } from "../kube.ts";

@@ -1,5 +1,5 @@
-import { committedOffsets } from "../../admin-offsets.ts";
-import { until } from "../cluster/shell.ts";
+import { committedOffsets } from "../../../harness/clients/admin-offsets.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context, Written } from "../context.ts";
 import { GROUP, type Place, VERSION } from "../kube.ts";
 

@@ -1,4 +1,4 @@
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { GROUP, VERSION } from "../kube.ts";
 

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { V1Pod } from "@kubernetes/client-node";
 import { writesOf } from "../audit.ts";
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import { memoryOf } from "../containers.ts";
 import type { Context } from "../context.ts";
 import { OPERATOR_NAME, type Resource } from "../kube.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import { freezeContainer, killContainer } from "../containers.ts";
 import { type Context, figuresOf } from "../context.ts";
 

@@ -4,7 +4,7 @@ import { dashboards, queriesOf } from "../../../../tools/dashboards/all.ts";
 import { evaluateDashboards, evaluateRules } from "../../../../tools/dashboards/evaluate.ts";
 import { prometheusProgram } from "../../../../tools/debian-prometheus.ts";
 import { metricsIn, readRules, ruleFile } from "../../../../tools/rules/rule-file.ts";
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import { freezeContainer } from "../containers.ts";
 import { type Context, figuresOf } from "../context.ts";
 import { Prometheus, type TargetGroup } from "../prometheus.ts";

@@ -9,7 +9,7 @@ import { loadKubeConfig } from "../../../../operator/adapters/kubernetes/kube-co
 import { ShardStore } from "../../../../operator/adapters/kubernetes/shard-store.ts";
 import { Controller } from "../../../../controller/controller.ts";
 import { writesOf } from "../audit.ts";
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { SimulatedBroker, simulatedNetwork } from "../simulated-broker.ts";
 

@@ -1,5 +1,5 @@
 import path from "node:path";
-import { run as runToEnd, until } from "../cluster/shell.ts";
+import { run as runToEnd, until } from "../../../harness/kubernetes/shell.ts";
 import { killContainer } from "../containers.ts";
 import { type Context, figuresOf } from "../context.ts";
 import { roll } from "../roll.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { parseAllDocuments } from "yaml";
-import { run as runToEnd, until } from "../cluster/shell.ts";
+import { run as runToEnd, until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import type { Place } from "../kube.ts";
 import { adminCredentials, clientOf, type Settings, settingsOf, shownBy, writing } from "../secured-client.ts";

@@ -1,5 +1,5 @@
 import { withCertManager } from "../cluster/cert-manager.ts";
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import { type Context, figuresOf } from "../context.ts";
 import { OwnAuthority } from "../own-authority.ts";
 import { clientOf, shownBy, writing } from "../secured-client.ts";

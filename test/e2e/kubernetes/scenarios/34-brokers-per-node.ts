@@ -1,4 +1,4 @@
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import { type Context, figuresOf, PARTITIONS } from "../context.ts";
 import { GROUP, isPodReady, nodeOf, VERSION } from "../kube.ts";
 import { Load } from "../load.ts";

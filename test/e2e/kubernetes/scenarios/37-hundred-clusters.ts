@@ -1,10 +1,10 @@
 import path from "node:path";
 import { ApiClient } from "../../../../operator/adapters/kubernetes/api-client.ts";
-import { BROKEN, breakages } from "../../../scale/breakages.ts";
-import { CROWD_MEBIBYTES, Crowd } from "../../../scale/crowd.ts";
-import { PlayedCluster } from "../../../scale/played-cluster.ts";
-import { type Venue, whenSaid } from "../../../scale/venue.ts";
-import { until } from "../cluster/shell.ts";
+import { BROKEN, breakages } from "../../../harness/played-cluster/breakages.ts";
+import { CROWD_MEBIBYTES, Crowd } from "../../../harness/played-cluster/crowd.ts";
+import { PlayedCluster } from "../../../harness/played-cluster/played-cluster.ts";
+import { type Venue, whenSaid } from "../../../harness/played-cluster/venue.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import { killContainer, memoryOf } from "../containers.ts";
 import { type Context, PARTITIONS } from "../context.ts";
 import { GROUP, OPERATOR_NAME, type Place, VERSION } from "../kube.ts";

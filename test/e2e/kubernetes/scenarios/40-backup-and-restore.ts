@@ -1,7 +1,7 @@
 import { type Admin, Kafka, logLevel } from "kafkajs";
-import { topicOffsets } from "../../admin-offsets.ts";
+import { topicOffsets } from "../../../harness/clients/admin-offsets.ts";
 import { copyVolumes, restoreObjects, type Saved, saveObjects } from "../backup.ts";
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { GROUP, type Kube, type Place, VERSION } from "../kube.ts";
 

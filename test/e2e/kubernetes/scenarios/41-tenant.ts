@@ -1,5 +1,5 @@
 import path from "node:path";
-import { run as runToEnd, until } from "../cluster/shell.ts";
+import { run as runToEnd, until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { GROUP, type Kube, type Place, VERSION } from "../kube.ts";
 

@@ -1,5 +1,5 @@
 import path from "node:path";
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { EARLIER_REVISION, earlierChart } from "../earlier.ts";
 import { GROUP, isPodReady, VERSION } from "../kube.ts";

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Kafka, logLevel } from "kafkajs";
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { GROUP, VERSION } from "../kube.ts";
 import { OwnAuthority } from "../own-authority.ts";

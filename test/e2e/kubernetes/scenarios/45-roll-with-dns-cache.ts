@@ -1,5 +1,5 @@
 import path from "node:path";
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import { type Context, figuresOf } from "../context.ts";
 import { hasJava } from "../java-lanes.ts";
 import { roll } from "../roll.ts";

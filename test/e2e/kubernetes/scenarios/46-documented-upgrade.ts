@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { VERSION } from "#adapters/version.ts";
-import { NEWEST_RELEASE } from "../../../compat/releases.ts";
+import { NEWEST_RELEASE } from "../../../harness/releases.ts";
 import { importEverywhere } from "../cluster/cluster.ts";
-import { run as runProgram } from "../cluster/shell.ts";
+import { run as runProgram } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { earlierChart } from "../earlier.ts";
 import { CHART, changeVersions, stepToInstalled, WAIT } from "../version-changes.ts";

@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { NetworkingV1Api } from "@kubernetes/client-node";
 import { SESSION_HEADER } from "../../../../console/api/api.ts";
-import { run as runToEnd, until } from "../cluster/shell.ts";
+import { run as runToEnd, until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { GROUP, type Kube, VERSION } from "../kube.ts";
 import { isIngressAllowed } from "../network-policy.ts";

@@ -2,17 +2,17 @@ import path from "node:path";
 import { Kafka, logLevel } from "kafkajs";
 import { PLACE_HEADER } from "../../../../examples/demo/lanes.ts";
 import { readTopic } from "../../../../examples/demo/reader.ts";
-import { ACCESS_KEY, BUCKET } from "../../../../bench/systems/s3-server.ts";
+import { ACCESS_KEY, BUCKET } from "../../../harness/object-store/s3-server.ts";
 import { startBridgedStore } from "../bridged-store.ts";
 import { inNode } from "../cluster/docker.ts";
-import { run as runToEnd, until } from "../cluster/shell.ts";
+import { run as runToEnd, until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { locationOf } from "../infrastructure/provisioner.ts";
 import { GROUP, type Kube, VERSION } from "../kube.ts";
 import { replaceLostDisk } from "../lost-disk.ts";
 
 export const name = "a tiered topic outgrows its volumes, loses a disk, and is read back";
-export { installSeaweedFs as download } from "../../../../bench/systems/seaweedfs.ts";
+export { installSeaweedFs as download } from "../../../harness/object-store/seaweedfs.ts";
 
 const command = path.join(import.meta.dirname, "../../../../cli/main.ts");
 const CLUSTER = { namespace: "tiered", name: "tiered" };

@@ -1,13 +1,13 @@
 import { type Admin, Kafka, logLevel } from "kafkajs";
-import { ACCESS_KEY, BUCKET } from "../../../../bench/systems/s3-server.ts";
+import { ACCESS_KEY, BUCKET } from "../../../harness/object-store/s3-server.ts";
 import { saveObjects } from "../backup.ts";
 import { startBridgedStore } from "../bridged-store.ts";
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { GROUP, type Kube, type Place, VERSION } from "../kube.ts";
 
 export const name = "a namespace is deleted with its volumes, and restored from the bucket by one file";
-export { installSeaweedFs as download } from "../../../../bench/systems/seaweedfs.ts";
+export { installSeaweedFs as download } from "../../../harness/object-store/seaweedfs.ts";
 
 const SOURCE: Place = { namespace: "backed-up", name: "shop" };
 const COPY: Place = { namespace: "backed-up-copy", name: "copy" };

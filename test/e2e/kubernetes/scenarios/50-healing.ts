@@ -1,4 +1,4 @@
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { inSyncOnNodes, killForGood, TOPIC, withHealingCluster } from "../healing.ts";
 import { GROUP, nodeOf, type Resource, VERSION } from "../kube.ts";

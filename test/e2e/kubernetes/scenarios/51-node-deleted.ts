@@ -1,5 +1,5 @@
-import { spareNode } from "../cluster/settings.ts";
-import { until } from "../cluster/shell.ts";
+import { spareNode } from "../../../harness/kubernetes/settings.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { inSyncOnNodes, killForGood, withHealingCluster } from "../healing.ts";
 import { nodeOf } from "../kube.ts";

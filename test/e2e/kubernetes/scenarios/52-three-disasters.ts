@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { Kafka, logLevel } from "kafkajs";
-import { ACCESS_KEY, BUCKET } from "../../../../bench/systems/s3-server.ts";
+import { ACCESS_KEY, BUCKET } from "../../../harness/object-store/s3-server.ts";
 import { startBridgedStore } from "../bridged-store.ts";
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { GROUP, type Kube, type Place, VERSION } from "../kube.ts";
 
 export const name = "one unchanged directory of manifests restores every record after each of three disasters";
-export { installSeaweedFs as download } from "../../../../bench/systems/seaweedfs.ts";
+export { installSeaweedFs as download } from "../../../harness/object-store/seaweedfs.ts";
 
 const CLUSTER: Place = { namespace: "disasters", name: "shop" };
 const TOPIC: Place = { namespace: "disasters-team", name: "orders" };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import path from "node:path";
-import { run as runToEnd, until } from "../cluster/shell.ts";
+import { run as runToEnd, until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { GROUP, type Kube, VERSION } from "../kube.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { SECOND_CLASS } from "../infrastructure/switches.ts";
 import { GROUP, VERSION } from "../kube.ts";

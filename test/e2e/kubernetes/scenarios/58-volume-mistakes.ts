@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { GROUP, isPodReady, VERSION } from "../kube.ts";
 import { claimsOf, PATIENTLY, reported, switchResizer } from "../volumes.ts";

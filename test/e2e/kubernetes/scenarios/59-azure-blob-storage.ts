@@ -1,13 +1,13 @@
 import { AZURE_ACCOUNT_KEY } from "#contract/object-store-settings.ts";
-import { BUCKET } from "../../../../bench/systems/s3-server.ts";
-import { AZURE_ACCOUNT, startAzurite } from "../../../object-store/azurite.ts";
+import { BUCKET } from "../../../harness/object-store/s3-server.ts";
+import { AZURE_ACCOUNT, startAzurite } from "../../../harness/object-store/azurite.ts";
 import { startBridgedStore } from "../bridged-store.ts";
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { GROUP, type Kube, type Place, VERSION } from "../kube.ts";
 
 export const name = "a Cluster on Azure Blob Storage reloads its key, is deleted, and restores itself";
-export { installAzurite as download } from "../../../object-store/azurite.ts";
+export { installAzurite as download } from "../../../harness/object-store/azurite.ts";
 
 const CLUSTER: Place = { namespace: "azure", name: "shop" };
 const TOPIC = "orders";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import { type Context, figuresOf } from "../context.ts";
 import { mayBeEvicted } from "../eviction.ts";
 import { nodeOf } from "../kube.ts";

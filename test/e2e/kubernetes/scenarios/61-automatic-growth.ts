@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
-import { until } from "../cluster/shell.ts";
+import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { LIMITED_CLASS } from "../infrastructure/switches.ts";
 import { GROUP, VERSION } from "../kube.ts";

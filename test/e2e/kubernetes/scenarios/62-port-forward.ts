@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { requirePrograms } from "#testing/system-packages.ts";
 import { Run } from "#testing/tidemark.ts";
-import { javaArguments, requiredJars } from "../../../../bench/systems/jars.ts";
-import { run as runProgram, until } from "../cluster/shell.ts";
+import { javaArguments, requiredJars } from "../../../harness/systems/jars.ts";
+import { run as runProgram, until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { GROUP, isPodReady, type Place, VERSION } from "../kube.ts";
 import { adminCredentials } from "../secured-client.ts";

@@ -1,4 +1,4 @@
-//! rskafka, told what to do by test/conformance/driver.ts.
+//! rskafka, told what to do by test/harness/clients/driver.ts.
 
 use std::error::Error;
 use std::io::Read;

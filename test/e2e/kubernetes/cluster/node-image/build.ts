@@ -5,11 +5,11 @@
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import path from "node:path";
-import { unpackDebianPackages } from "../../../../docker/programs.ts";
+import { unpackDebianPackages } from "../../../../harness/docker/programs.ts";
 import { docker } from "../docker.ts";
-import { installFromConda } from "../from-conda.ts";
-import { cacheFolder, KUBERNETES_VERSION } from "../settings.ts";
-import { HarnessError, run, type Say, timed } from "../shell.ts";
+import { installFromConda } from "../../../../harness/kubernetes/from-conda.ts";
+import { cacheFolder, KUBERNETES_VERSION } from "../../../../harness/kubernetes/settings.ts";
+import { HarnessError, run, type Say, timed } from "../../../../harness/kubernetes/shell.ts";
 import { DEBIAN_PACKAGES } from "./debian-packages.ts";
 import { type BuildDirectories, writePodImages } from "./pod-images.ts";
 

@@ -1,8 +1,8 @@
 /* Substitutes for the images that kubeadm would pull: each has the program from a package on a small shared base. */
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, symlinkSync } from "node:fs";
 import path from "node:path";
-import { KUBERNETES_VERSION } from "../settings.ts";
-import { run } from "../shell.ts";
+import { KUBERNETES_VERSION } from "../../../../harness/kubernetes/settings.ts";
+import { run } from "../../../../harness/kubernetes/shell.ts";
 import { type Image, writeImageArchive } from "./image-archive.ts";
 
 export interface BuildDirectories {
