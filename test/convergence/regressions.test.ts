@@ -258,6 +258,42 @@ test.each<[string, Partial<Setup>, Event[]]>([
       { kind: "retire", brokers: [0, 1, 2] },
     ],
   ],
+  [
+    "a retirement with an autoscaler and a roll while an expansion is rejected",
+    { nodes: 3, brokersPerNode: 1, hasSpareNodes: true, hasAutoscaler: true, terminationSeconds: 2 },
+    [
+      { kind: "image", image: "tidemark:3" },
+      { kind: "storage", storage: { size: "3Gi", replaceOutdatedVolumes: false } },
+      retireNodeOf(0),
+      wait(26),
+      upgrade,
+    ],
+  ],
+  [
+    "a second lost disk while the cache still shows the first PVC",
+    { brokersPerNode: 1 },
+    [
+      retireNodeOf(0),
+      wait(15),
+      retireNodeOf(1),
+      { kind: "lag", kinds: ["StatefulSet", "Pod", "PersistentVolumeClaim"], seconds: 7 },
+      loseDisk(0),
+      wait(6),
+      loseDisk(0, "annotate"),
+    ],
+  ],
+  [
+    "a second lost disk while the cache shows no PVC",
+    {},
+    [
+      { kind: "outage", calls: ["create"], seconds: 1 },
+      loseDisk(0),
+      wait(0.5),
+      { kind: "lag", kinds: ["PersistentVolumeClaim"], seconds: 10 },
+      wait(6),
+      loseDisk(0, "annotate"),
+    ],
+  ],
 ])("the operator converges after %s", async (_, setup, events) => {
   const run = new Run({ setup: { storageClass: "local", nodes: 2, ...setup }, events });
   expect(await run.execute()).toBeNull();

@@ -177,9 +177,9 @@ export class ReconciledCluster {
       progress: this.#demotionProgress.update(observed.status?.demotionProgress ?? [], nowMs),
     });
     const isWritten = await this.#writeStatus(observed, { ...facts, console: consoleStatus, mirroring, demotions });
-    // No watch reports that the placeholder's pod is gone, and an autoscaler removes its node during a long backoff.
-    const isFreeingNode = observed.placeholder.statefulSet === null && observed.placeholder.pod !== null;
-    if ((hasFailed && !isFreeingNode) || !isWritten) return RETRY;
+    // A replacement must keep polling, because an autoscaler removes its free node during a long backoff.
+    const isReplacing = facts.replacement.conditionState?.status === "True";
+    if ((hasFailed && !isReplacing) || !isWritten) return RETRY;
     const rests = [restOf(observed, facts), componentRestOf(consoleStatus?.ready ?? null), componentRestOf(mirroring)];
     if (isGrowthNear(observed, facts.storage)) rests.push(TURN_MS);
     return { requeueAfterMs: Math.min(...rests), hasFailed: false };

@@ -1,7 +1,7 @@
 import type { ClusterControl } from "../../../ports/cluster-control.ts";
 import { type KubernetesObject, objectKey, objectNameOf } from "../../../ports/kubernetes.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
-import { CLUSTER_LABEL } from "../../../specs/naming.ts";
+import { CLUSTER_LABEL, MANAGED_LABELS } from "../../../specs/naming.ts";
 import type { Caches, OwnedKind } from "../../caches.ts";
 import type { ReconcilerPorts } from "../../ports.ts";
 import { type Action, outlastsPlan } from "./actions.ts";
@@ -66,7 +66,7 @@ export class ActionRunner {
     let remaining: number | null = null;
     let isStale = false;
     const areClaimsStale =
-      claims.length > 0 && actions.some(needsCurrentClaims) && (await this.#hasUnseenDeletion({ cluster, claims }));
+      claims.length > 0 && actions.some(needsCurrentClaims) && (await this.#hasUnseenChange({ cluster, claims }));
     for (const action of actions) {
       if (areClaimsStale && needsCurrentClaims(action)) continue;
       if (isStale && action.kind === "delete" && action.object.kind === "Pod") continue;
@@ -102,18 +102,19 @@ export class ActionRunner {
   }
 
   /**
-   * Whether the cache lacks the deletion of a PVC. The plan might then use the quota that the PVC's broker needs, or
-   * move replicas back onto the deleted volume. The watch triggers the next reconcile.
+   * Whether the cache lacks the deletion or creation of a PVC. The plan might then use the quota that the PVC's broker
+   * needs, move replicas back onto a deleted volume, or note the wrong PVC. The watch triggers the next reconcile.
    */
-  async #hasUnseenDeletion({ cluster, claims }: Pick<ClusterObserved, "cluster" | "claims">): Promise<boolean> {
+  async #hasUnseenChange({ cluster, claims }: Pick<ClusterObserved, "cluster" | "claims">): Promise<boolean> {
     const { namespace, name } = objectNameOf(cluster);
-    const options = { namespace, labels: { [CLUSTER_LABEL]: name }, isMetadataOnly: true };
+    const options = { namespace, labels: { ...MANAGED_LABELS, [CLUSTER_LABEL]: name }, isMetadataOnly: true };
     const listed = await this.#ports.kubernetes.list("PersistentVolumeClaim", options);
     // A full disk must grow even if the PVCs cannot be listed.
     if (listed.kind !== "done") return false;
     const terminating = new Map(
       listed.value.map(({ metadata }) => [metadata.uid, metadata.deletionTimestamp !== undefined]),
     );
+    if (terminating.size !== claims.length) return true;
     return claims.some(({ uid, isTerminating = false }) => terminating.get(uid) !== isTerminating);
   }
 

@@ -15,6 +15,8 @@ export type Action =
       readonly ifVersion?: string | undefined;
       /** If this action fails, the later actions are skipped. */
       readonly isRequired?: boolean;
+      /** As for `create`. */
+      readonly needsCurrentClaims?: boolean;
     }
   /** See `Kubernetes.retain`. */
   | { readonly kind: "retain"; readonly key: string; readonly object: KubernetesObject }
@@ -27,7 +29,7 @@ export type Action =
       readonly isRequired?: boolean;
       /** If the PVC is rejected, a smaller one is created, down to this size. */
       readonly sizeMin?: string;
-      /** The action waits if a PVC was deleted since the cache saw it. */
+      /** The action waits while the cache lacks the creation or deletion of a PVC. */
       readonly needsCurrentClaims?: boolean;
     }
   | {
@@ -86,7 +88,7 @@ export const outlastsPlan = (key: string): boolean =>
   key === CONFIG_KEY || key === PLACEHOLDER_KEY || key.startsWith("resize ") || key.startsWith("demotion ");
 export const hasOwnCondition = (key: string): boolean => outlastsPlan(key) || key === RECREATION_KEY;
 
-export const apply = (object: KubernetesObject): Action => ({
+export const apply = (object: KubernetesObject): Extract<Action, { kind: "apply" }> => ({
   kind: "apply",
   key: `${object.kind} ${object.metadata.name}`,
   object,

@@ -71,8 +71,9 @@ async function deleteObject(
 ): Promise<Done> {
   const objection = successor === undefined ? null : await objectionTo(successor, kubernetes);
   if (objection?.kind === "refused") {
-    const message = `the old ${object.kind} is kept, because the check of the new one failed: ${objection.message}`;
-    return { kind: "kept", message };
+    const checked = successor?.object.kind === object.kind ? "one" : successor?.object.kind;
+    const why = `the check of the new ${checked} failed: ${objection.message}`;
+    return { kind: "kept", message: `the old ${object.kind} is kept, because ${why}` };
   }
   if (objection !== null) return failed(objection);
   if (isPostponed === true) return { kind: "nothing" };

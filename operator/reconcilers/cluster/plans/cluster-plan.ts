@@ -204,7 +204,8 @@ function actionsOf(
     ...certificateActions(observed),
     ...unwantedObjectActions(observed, { served, outside, budget }),
     ...additions,
-    ...(isFrozen ? [] : [apply(desired)]),
+    // A replacement deletes only the PVC that it has noted, so it would never end after a note from a stale cache.
+    ...(isFrozen ? [] : [{ ...apply(desired), ...(replace.kind === "note" && { needsCurrentClaims: true }) }]),
     ...podLabelActions(observed),
     ...retentionActions(observed),
     ...storageActions(observed, storage),
@@ -218,7 +219,7 @@ function actionsOf(
     ...facts.replacement.actions,
     ...(budget.mayRestart && !isNodeContested ? rollActions(observed, roll) : []),
     // Last, because a rejected StatefulSet ends the reconcile.
-    ...placeholderActions(observed, context, facts.replacement.placeholder),
+    ...placeholderActions(observed, context, facts.replacement),
   ];
   const isHeld = observed.hold.conditionState !== null;
   const allowed = isHeld ? heldActions(actions, observed, context) : actions;

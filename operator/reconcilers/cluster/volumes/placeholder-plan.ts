@@ -4,6 +4,7 @@ import type { SpecContext } from "../../../specs/context.ts";
 import { namesOf } from "../../../specs/naming.ts";
 import { placeholderOf } from "../../../specs/placeholder.ts";
 import { type Action, identityOf, PLACEHOLDER_KEY } from "../actions/actions.ts";
+import type { Successor } from "../actions/successor.ts";
 import { isApplied } from "../components/component-writer.ts";
 import type { ClusterObserved } from "../observation/cluster-observed.ts";
 import { type Situation, type Step, working } from "./replacement-step.ts";
@@ -16,7 +17,7 @@ import { type Situation, type Step, working } from "./replacement-step.ts";
 export function placeholderActions(
   { placeholder: { statefulSet, pod }, nodes }: ClusterObserved,
   context: SpecContext,
-  request: Step["placeholder"],
+  { placeholder: request, nextClaim }: Pick<Step, "placeholder" | "nextClaim">,
 ): Action[] {
   if (request === "keep") return [];
   const desired = request && placeholderOf(context, request);
@@ -27,22 +28,31 @@ export function placeholderActions(
   if (desired !== undefined && isApplied(desired, statefulSet) && !isNodeUnusable) return [];
   const { name } = statefulSet.metadata;
   const says = `Deleted StatefulSet ${name}, whose pod requested a node for a broker.`;
-  return [{ kind: "delete", key: `StatefulSet ${name}`, object: identityOf(statefulSet), says }];
+  const proof = nextClaim !== undefined && !isNodeUnusable && { successor: nextClaim };
+  return [{ kind: "delete", key: `StatefulSet ${name}`, object: identityOf(statefulSet), says, ...proof }];
 }
 
 /**
  * The placeholder keeps brokers off its node, so it stays only until a broker may need that node. A step's actions
- * create a broker or move one, and therefore wait until the placeholder is gone.
+ * create a broker or move one, and therefore wait until the placeholder is gone. It stays while the API
+ * server rejects that broker's PVC, because an autoscaler would otherwise remove the node and add it again forever.
  */
 export function withPlaceholder({ placeholder, pods, outdated }: Situation, step: Step): Step {
   const remaining = placeholder.statefulSet ?? placeholder.pod;
   if (remaining === null || step.placeholder !== undefined) return step;
-  if ((step.actions ?? []).length > 0) {
-    const message = `Waiting for the deletion of ${remaining.kind} ${remaining.metadata.name}.`;
-    return { ...step, ...working(message), actions: [] };
-  }
   const isNodeNeeded = pods.some(({ waitsFor }) => waitsFor === "Unschedulable");
+  const [action] = step.actions ?? [];
+  if (action !== undefined) {
+    const message = `Waiting for the deletion of ${remaining.kind} ${remaining.metadata.name}.`;
+    return { ...step, ...working(message), actions: [], nextClaim: isNodeNeeded ? undefined : nextClaimOf(action) };
+  }
   return isNodeNeeded || outdated.length === 0 ? step : { ...step, placeholder: "keep" };
+}
+
+function nextClaimOf(action: Action): Successor | undefined {
+  if (action.kind === "delete") return action.successor;
+  // The creation is reversible, so it needs no proof where a webhook rejects dry runs.
+  return action.kind === "create" ? { object: action.object, freedQuota: {}, hasPrecedent: true } : undefined;
 }
 
 /** A sentence about a requested placeholder, or "". */

@@ -33,6 +33,7 @@ export interface ReplacementPlan {
   readonly scale: ReplacementScale | null;
   readonly conditionState: ConditionState | null;
   readonly placeholder?: Step["placeholder"];
+  readonly nextClaim?: Step["nextClaim"];
   readonly awaitsDemotion?: boolean;
   /** Fields of `status.progress`. */
   readonly remaining?: { readonly outdatedVolumes: number; readonly outdatedBytes: number };
@@ -84,6 +85,7 @@ export function planReplacement(
       message: ids.length === 0 ? message : `${ids.length} of ${replicas} volumes remain to be replaced. ${message}`,
     },
     placeholder: step.placeholder,
+    nextClaim: step.nextClaim,
     awaitsDemotion: step.awaitsDemotion === true,
     remaining: { outdatedVolumes: ids.length, outdatedBytes: roundedSizeOf(status, ids) },
   };

@@ -4,6 +4,7 @@ import { namesOf } from "../../../specs/naming.ts";
 import type { NodeRequest } from "../../../specs/placeholder.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 import type { Action } from "../actions/actions.ts";
+import type { Successor } from "../actions/successor.ts";
 import type { ClusterObserved } from "../observation/cluster-observed.ts";
 import { cannotStart } from "../observation/pods.ts";
 import { claimOfBroker } from "./outdated-volumes.ts";
@@ -33,7 +34,9 @@ export interface Step {
   readonly drains?: ReadonlyMap<number, ReplacementDrain>;
   readonly actions?: readonly Action[];
   /** Creates a placeholder pod, or keeps an existing one. See `withPlaceholder`. */
-  readonly placeholder?: NodeRequest | "keep";
+  readonly placeholder?: NodeRequest | "keep" | undefined;
+  /** The PVC that the placeholder makes room for. The placeholder is deleted only if a dry run admits it. */
+  readonly nextClaim?: Successor | undefined;
   readonly awaitsDemotion?: true;
 }
 
