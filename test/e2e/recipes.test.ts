@@ -1,4 +1,4 @@
-/* Runs docs/how-to/recipes.md in order. Kubernetes scenario 62 runs `tidemark port-forward`. */
+/* Runs docs/how-to/recipes.md in order. */
 import { execFile } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
