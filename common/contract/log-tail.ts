@@ -1,4 +1,4 @@
-import type { LeaderEpoch, Offset } from "../base/ids.ts";
+import { FIRST_OFFSET, type LeaderEpoch, NO_EPOCH, type Offset } from "../base/ids.ts";
 
 /** A leader epoch, and the offset after its last record. */
 export interface EpochEnd {
@@ -6,13 +6,17 @@ export interface EpochEnd {
   readonly endOffset: Offset;
 }
 
-/** The end of a replica's log. An empty log has `lastEpoch` −1 and `logEnd` 0. */
+/** The end of a replica's log. */
 export interface LogTail {
+  /** `NO_EPOCH` if the log has no records. */
   readonly lastEpoch: LeaderEpoch;
   readonly logEnd: Offset;
   /** Absent from brokers of version 0.1.0, and if the broker cannot list the leader epochs above it. */
   readonly highWatermark?: Offset | undefined;
-  /** The leader epochs before `lastEpoch` that end at or above the high watermark, oldest first. Absent: none. */
+  /**
+   * The leader epochs before `lastEpoch` that end at or above the high watermark, oldest first. Absent: none. If no
+   * record is below the high watermark, the first entry has `NO_EPOCH`, and ends where the records start.
+   */
   readonly earlierEpochs?: readonly EpochEnd[] | undefined;
   /** The checkpointed high watermark, if recovery found that the log ends below it. */
   readonly missingEnd?: Offset | undefined;
@@ -22,4 +26,28 @@ export interface LogTail {
   readonly strandedEnd?: Offset | undefined;
   /** The broker cannot open the log, or is still writing it, so the other fields mean nothing. */
   readonly isUnreadable?: boolean | undefined;
+}
+
+export type LogContent =
+  /** The log ends at offset 0. It never had a record, or the replica has lost its directory. */
+  | "empty"
+  /** The log has an end offset, but no leader epoch: its records were deleted, or lost above the log start. */
+  | "emptied"
+  | "withRecords";
+
+export function contentOf(tail: LogTail): LogContent {
+  if (tail.logEnd === FIRST_OFFSET) return "empty";
+  return hasRecords(tail) ? "withRecords" : "emptied";
+}
+
+/** False for an empty log, and for an emptied log. */
+export const hasRecords = (tail: LogTail): boolean => tail.lastEpoch !== NO_EPOCH;
+
+/**
+ * The leader epoch of the last record below the high watermark; null if the log has no such record. Without a high
+ * watermark, the leader epoch of the last record.
+ */
+export function committedEpochOf(tail: LogTail): LeaderEpoch | null {
+  const epoch = tail.earlierEpochs?.[0]?.epoch ?? tail.lastEpoch;
+  return epoch === NO_EPOCH ? null : epoch;
 }

@@ -37,7 +37,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   "earliest-epoch-wins": {
     file: "controller/machine/log-comparison/log-order.ts",
-    edit: ["a.lastEpoch - b.lastEpoch", "b.lastEpoch - a.lastEpoch"],
+    edit: ["if (hasRecords(a) && hasRecords(b)) return a.lastEpoch - b.lastEpoch", "return b.lastEpoch - a.lastEpoch"],
     search: "removals",
     violates: "kept",
   },

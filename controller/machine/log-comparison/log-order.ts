@@ -1,18 +1,14 @@
-import type { LeaderEpoch } from "#base/ids.ts";
-import type { EpochEnd, LogTail } from "#contract/log-tail.ts";
+import { committedEpochOf, type EpochEnd, hasRecords, type LogTail } from "#contract/log-tail.ts";
 
 /* Compares the logs of two replicas (docs/adr/0043). A positive result means that `a` should lead, 0 that both may. */
 
-/** From the leader epoch of the last committed record to that of the last record. */
-export const epochsOf = ({ earlierEpochs = [], lastEpoch, logEnd }: LogTail): EpochEnd[] => [
-  ...earlierEpochs,
-  { epoch: lastEpoch, endOffset: logEnd },
-];
-
-/** −1 if the log has no record below its high watermark. */
-export const committedEpochOf = (tail: LogTail): LeaderEpoch => tail.earlierEpochs?.[0]?.epoch ?? tail.lastEpoch;
-
-export const compareEnds = (a: LogTail, b: LogTail): number => a.lastEpoch - b.lastEpoch || a.logEnd - b.logEnd;
+/** A log with records wins over an emptied or empty log. Then the later last epoch wins, and then the higher end. */
+export function compareEnds(a: LogTail, b: LogTail): number {
+  if (hasRecords(a) && hasRecords(b)) return a.lastEpoch - b.lastEpoch || a.logEnd - b.logEnd;
+  if (hasRecords(a)) return 1;
+  if (hasRecords(b)) return -1;
+  return a.logEnd - b.logEnd;
+}
 
 /** Not 0 if exactly one of the logs lacks a record below the high watermark of the other. */
 export const compareCommits = (a: LogTail, b: LogTail): number =>
@@ -39,17 +35,35 @@ export function compareMembers(a: LogTail, b: LogTail): number {
 
 /** Whether a log is known to have every record of `prefix`, and more. */
 export const continues = (tail: LogTail, { prefix }: { prefix: LogTail }): boolean =>
-  tail.logEnd > prefix.logEnd && hasRecord(tail, { epoch: prefix.lastEpoch, endOffset: prefix.logEnd });
+  tail.logEnd > prefix.logEnd && containsEnd(tail, { of: prefix });
 
-export const hasRecord = (tail: LogTail, { epoch, endOffset }: EpochEnd): boolean =>
+/**
+ * Whether a log is known to contain the last record of another log. If the other log has no records, the log must have
+ * none below the other's end, and no committed record.
+ */
+export const containsEnd = (tail: LogTail, { of: other }: { of: LogTail }): boolean =>
+  reaches(tail, { epoch: other.lastEpoch, endOffset: other.logEnd });
+
+/** From the leader epoch of the last committed record to that of the last record. */
+export const epochsOf = ({ earlierEpochs = [], lastEpoch, logEnd }: LogTail): EpochEnd[] => [
+  ...earlierEpochs,
+  { epoch: lastEpoch, endOffset: logEnd },
+];
+
+const reaches = (tail: LogTail, { epoch, endOffset }: EpochEnd): boolean =>
   epochsOf(tail).some((own) => own.epoch === epoch && own.endOffset >= endOffset);
 
+/** Whether a log is known to lack a record below the high watermark of the other log. */
 function lacksCommits(tail: LogTail, { of: other }: { of: LogTail }): boolean {
   if (other.highWatermark === undefined) return false;
   if (tail.logEnd < other.highWatermark) return true;
+  // The log is long enough, so only the leader epochs can show that it has other records at those offsets.
   if (tail.highWatermark === undefined) return false;
-  const [own, epoch] = [committedEpochOf(tail), committedEpochOf(other)];
+  const otherEpoch = committedEpochOf(other);
+  if (otherEpoch === null) return false;
   // A log lists no epoch before that of its last committed record, and none whose records retention has removed.
-  if (epoch < 0 || epoch < own || (own < 0 && other.highWatermark <= tail.highWatermark)) return false;
-  return !hasRecord(tail, { epoch, endOffset: other.highWatermark });
+  const ownEpoch = committedEpochOf(tail);
+  const isUnlisted = ownEpoch === null ? other.highWatermark <= tail.highWatermark : otherEpoch < ownEpoch;
+  if (isUnlisted) return false;
+  return !reaches(tail, { epoch: otherEpoch, endOffset: other.highWatermark });
 }

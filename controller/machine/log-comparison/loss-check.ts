@@ -1,5 +1,5 @@
 import type { BrokerEpoch, BrokerId, ControllerEpoch, LeaderEpoch } from "#base/ids.ts";
-import type { LogTail } from "#contract/log-tail.ts";
+import { contentOf, type LogTail } from "#contract/log-tail.ts";
 import { type LossCheck, lossResultOf, pendingCheckOf, possibleLoss } from "#contract/loss-check.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import { comparedReplicas, suspectedLossOf } from "#contract/replica-standing.ts";
@@ -7,7 +7,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import type { ReplicaEnd } from "../events.ts";
 import { isAlive, type State } from "../state.ts";
 import type { Findings } from "./findings.ts";
-import { hasRecord } from "./log-order.ts";
+import { containsEnd } from "./log-order.ts";
 
 /* The transitions of a row's `lossCheck` (docs/adr/0043). Every doubt ends a check with the result `possible`. */
 
@@ -89,7 +89,7 @@ export function checkAfterReport(
 }
 
 /** Whether a log is a prefix of the elected log. One that lacks committed records proves nothing. */
-function confirms({ lastEpoch, logEnd }: LogTail, { elected }: { elected: LogTail }): boolean {
-  if (logEnd < (elected.highWatermark ?? elected.logEnd)) return false;
-  return logEnd === 0 || hasRecord(elected, { epoch: lastEpoch, endOffset: logEnd });
+function confirms(returned: LogTail, { elected }: { elected: LogTail }): boolean {
+  if (returned.logEnd < (elected.highWatermark ?? elected.logEnd)) return false;
+  return contentOf(returned) === "empty" || containsEnd(elected, { of: returned });
 }

@@ -1,5 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { WaitLimits } from "#contract/config-values.ts";
+import { contentOf } from "#contract/log-tail.ts";
 import { lastKnownElrOf, suspectedLossOf } from "#contract/replica-standing.ts";
 import type { Findings } from "./findings.ts";
 
@@ -21,7 +22,7 @@ const isOver = ({ ageMs, limitMs }: { ageMs: number; limitMs: number }): boolean
  */
 export function rebootedMembers({ row, ends }: Findings): BrokerId[] {
   return ends
-    .filter(({ logEnd, missingEnd }) => logEnd > 0 || missingEnd === undefined)
+    .filter((end) => contentOf(end) !== "empty" || end.missingEnd === undefined)
     .map(({ broker }) => broker)
     .filter((broker) => suspectedLossOf(row, broker) === "pageCache");
 }
