@@ -1,51 +1,87 @@
-import { expect, test } from "@jest/globals";
-import { lossOf } from "#contract/known-loss.ts";
+import { describe, expect, test } from "@jest/globals";
+import { anyLossBefore, lossOf } from "#contract/known-loss.ts";
+import { leaderEpoch } from "#base/ids.ts";
+import type { PartitionRow } from "#contract/rows.ts";
 import { allPartitions } from "../state.ts";
+import { EMPTY, emptied, type Logs, records } from "../testing/logs.ts";
 import { Scenario } from "../testing/scenario.ts";
 
-/** The only in-sync replica, on broker 1, has lost power. */
-function rowAfter(...commands: string[]) {
+/** A partition on brokers 1 and 2, in leader epoch 3. Its only in-sync replica, on broker 1, has lost power. */
+function afterPowerLoss(): Scenario {
   const scenario = new Scenario();
-  const setup = [
-    "register 1",
-    "register 2",
-    "create t on=1,2",
-    "handover t-0 to=2",
-    "handover t-0 to=1",
-    "isr t-0 to=1",
-  ];
-  for (const command of [...setup, "register 1 life=b boot=2", ...commands]) scenario.run(command);
+  const setup = ["register 1", "register 2", "create t on=1,2", "handover t-0 to=2", "handover t-0 to=1"];
+  for (const command of [...setup, "isr t-0 to=1", "register 1 life=b boot=2"]) scenario.run(command);
+  return scenario;
+}
+
+function elect(scenario: Scenario, logs: Logs): PartitionRow {
+  scenario.reportLogs("t-0", logs);
   return [...allPartitions(scenario.state)][0]!.row;
 }
 
 test("a longer log wins over a member that has lost every record above its log start", () => {
-  expect(rowAfter("ends t-0 1=-1:10:0:10:10 2=0:20:0:0:5")).toMatchObject({
-    leader: 2,
-    missedDeletion: { logStart: 10 },
+  const row = elect(afterPowerLoss(), { 1: emptied({ at: 10 }), 2: records({ epoch: 0, end: 20, highWatermark: 5 }) });
+  expect(row).toMatchObject({ leader: 2, missedDeletion: { logStart: 10 } });
+});
+
+describe("a lossy election", () => {
+  test("stores the end of the elected log", () => {
+    const scenario = afterPowerLoss();
+    scenario.run("lost 2");
+    const row = elect(scenario, { 1: records({ epoch: 0, end: 20, highWatermark: 5 }) });
+    expect(lossOf(row)).toEqual({ lossyEpoch: 4, keptEpoch: 0, keptEnd: 20 });
+  });
+
+  test("of an emptied log vouches for the records below its log start", () => {
+    const scenario = afterPowerLoss();
+    scenario.run("lost 2");
+    const row = elect(scenario, { 1: emptied({ at: 20 }) });
+    expect(lossOf(row)).toMatchObject({ keptEpoch: 3, keptEnd: 20 });
   });
 });
 
-test("a lossy election stores the end of the elected log", () => {
-  expect(lossOf(rowAfter("lost 2", "ends t-0 1=0:20:0:0:5"))).toEqual({ lossyEpoch: 4, keptEpoch: 0, keptEnd: 20 });
+/** Broker 1 was elected with the offsets below 20 while broker 2 was down. Broker 2 has returned since. */
+function afterLossyElection(): Scenario {
+  const scenario = afterPowerLoss();
+  scenario.run("lost 2");
+  elect(scenario, { 1: records({ epoch: 0, end: 20, highWatermark: 5 }) });
+  scenario.run("register 2");
+  return scenario;
+}
+
+describe("a second lossy election, after the leader has lost its disk,", () => {
+  function afterDiskLoss(): Scenario {
+    const scenario = afterLossyElection();
+    scenario.run("register 1 life=c disk=9");
+    return scenario;
+  }
+
+  test("lowers the stored end if it elects a shorter log", () => {
+    const row = elect(afterDiskLoss(), { 1: EMPTY, 2: records({ epoch: 0, end: 15, highWatermark: 5 }) });
+    expect(lossOf(row)).toEqual({ lossyEpoch: 6, keptEpoch: 0, keptEnd: 15 });
+  });
+
+  test("vouches for no record if it elects records that the first election has lost", () => {
+    const row = elect(afterDiskLoss(), { 1: EMPTY, 2: records({ epoch: 1, end: 30, highWatermark: 30 }) });
+    expect(lossOf(row)).toEqual(anyLossBefore(leaderEpoch(6)));
+  });
 });
 
-test.each([
-  ["a shorter log lowers that end", "2=0:15:0:0:5", { keptEpoch: 0, keptEnd: 15 }],
-  ["a log with records that the first has lost proves nothing", "2=1:30:0:0:30", { keptEpoch: -1, keptEnd: 0 }],
-])("a second lossy election of %s", (_, end, kept) => {
-  const first = ["lost 2", "ends t-0 1=0:20:0:0:5"];
-  const row = rowAfter(...first, "register 2", "register 1 life=c disk=9", `ends t-0 1=-1:0 ${end}`);
-  expect(lossOf(row)).toEqual({ lossyEpoch: 6, ...kept });
-});
+describe("a replica that has missed a lossy election, and is longer than the emptied leader,", () => {
+  const late = records({ epoch: 0, end: 25, highWatermark: 20 });
 
-test("an elected log without records vouches for the records below its log start", () => {
-  expect(lossOf(rowAfter("lost 2", "ends t-0 1=-1:20:0:20:20"))).toMatchObject({ keptEpoch: 3, keptEnd: 20 });
-});
+  function afterSecondPowerLoss(): Scenario {
+    const scenario = afterLossyElection();
+    scenario.run("register 1 life=c boot=3");
+    return scenario;
+  }
 
-test.each([
-  ["adopts the deletion of records that survived", 20, { leader: 2, missedDeletion: { logStart: 20 } }],
-  ["does not lead after its offsets were reused and deleted", 22, { leader: 1 }],
-])("a late replica %s", (_, start, expected) => {
-  const history = ["lost 2", "ends t-0 1=0:20:0:0:5", "register 2", "register 1 life=c boot=3"];
-  expect(rowAfter(...history, `ends t-0 1=-1:${start}:0:${start}:${start} 2=0:25:0:0:20`)).toMatchObject(expected);
+  test("leads, and adopts the deletion of records that survived", () => {
+    const row = elect(afterSecondPowerLoss(), { 1: emptied({ at: 20 }), 2: late });
+    expect(row).toMatchObject({ leader: 2, missedDeletion: { logStart: 20 } });
+  });
+
+  test("does not lead after its offsets were reused and deleted", () => {
+    expect(elect(afterSecondPowerLoss(), { 1: emptied({ at: 22 }), 2: late }).leader).toBe(1);
+  });
 });

@@ -6,7 +6,6 @@ import {
   FIRST_OFFSET,
   type Incarnation,
   leaderEpoch,
-  NO_EPOCH,
   offset,
   partitionEpoch,
   partitionIndex,
@@ -32,6 +31,7 @@ import { drainMoves, rebalanceMoves } from "../relocations.ts";
 import { movesFromDamaged, preferredStanding } from "../leader-moves.ts";
 import { comparesLogs, waitsOf } from "../offline-partitions.ts";
 import { allPartitions, EMPTY_STORED_STATE, partitionOf, type State, stateOf, topicByName } from "../state.ts";
+import { EMPTY, type Logs, parseLog } from "./logs.ts";
 import { registrationOf } from "./registration.ts";
 
 const CLUSTER = "scenario";
@@ -107,6 +107,12 @@ export class Scenario {
       .map((one) => (typeof one === "string" ? one : one()));
     if (kept.length < commits.length) return [...lines, `cut off after ${kept.length} of ${commits.length} commits`];
     return [...lines, ...answered(answer)];
+  }
+
+  /** The command `ends`, for tests that build the logs. */
+  reportLogs(partition: string, logs: Logs): void {
+    const { commits } = decide(this.#state, this.#logsReported(partition, logs, null));
+    for (const changes of commits) this.#commit(changes);
   }
 
   #commit(changes: readonly Change[]): Line[] {
@@ -399,30 +405,20 @@ export class Scenario {
     };
   }
 
-  /**
-   * `ends t-0 1=3:100:120:7 PossibleLoss`: broker 1 has a last epoch of 3 and a log end of 100, and optionally a
-   * checkpointed high watermark of 120 and a log start of 7. The optional last word is the wait that has expired.
-   */
+  /** `ends t-0 1=empty 2=records(epoch:3,end:100) PossibleLoss`: the optional last word is the expired wait. */
   #ends(words: Words): Event {
-    const name: PartitionName = this.#find(words.at(0));
-    const ends = words.others().map(([broker, end]) => {
-      const [epoch, logEnd, missingEnd = 0, logStart = 0, highWatermark] = end.split(":");
-      const id = brokerId(Number(broker));
-      return {
-        broker: id,
-        brokerEpoch: this.#state.brokers.get(id)!.epoch,
-        lastEpoch: leaderEpoch(Number(epoch)),
-        logEnd: offset(Number(logEnd)),
-        missingEnd: offset(Number(missingEnd)),
-        logStart: offset(Number(logStart)),
-        ...(highWatermark === undefined ? {} : { highWatermark: offset(Number(highWatermark)) }),
-      };
+    const logs = Object.fromEntries(words.others().map(([broker, log]) => [broker, parseLog(log)]));
+    return this.#logsReported(words.at(0), logs, (words.plain[1] ?? null) as WaitReason | null);
+  }
+
+  #logsReported(partition: string, logs: Logs, expired: WaitReason | null): Event {
+    const name: PartitionName = this.#find(partition);
+    const ends = Object.entries(logs).map(([id, log]) => {
+      const broker = brokerId(Number(id));
+      const brokerEpoch = this.#state.brokers.get(broker)!.epoch;
+      return { missingEnd: FIRST_OFFSET, logStart: FIRST_OFFSET, ...log, broker, brokerEpoch };
     });
-    return {
-      kind: "logEndsReported",
-      partition: { ...name, ends },
-      expired: (words.plain[1] ?? null) as WaitReason | null,
-    };
+    return { kind: "logEndsReported", partition: { ...name, ends }, expired };
   }
 
   #find(word: string): PartitionRow {
@@ -528,7 +524,7 @@ function locationOf([id, place]: readonly [string, string]) {
 
 /** Every broker has responded that its logs are empty, or unreadable. */
 function emptyEnds(state: State, { isUnreadable }: { isUnreadable: boolean }): PartitionEnds[] {
-  const tail = { lastEpoch: NO_EPOCH, logEnd: FIRST_OFFSET, isUnreadable };
+  const tail = { ...EMPTY, isUnreadable };
   const ends = [...state.brokers.values()].map(({ id, epoch }) => ({ ...tail, broker: id, brokerEpoch: epoch }));
   return [...allPartitions(state)].map(({ row: { topicId, partition } }) => ({ topicId, partition, ends }));
 }

@@ -11,8 +11,8 @@ const commands = [
   "reassign t-0=2",
   "reassign t-0=",
   "register 1 life=b disk=9",
-  "ends t-0 1=-1:0",
-  "ends t-0 1=-1:0 2=0:20:0:0:10",
+  "ends t-0 1=empty",
+  "ends t-0 1=empty 2=records(epoch:0,end:20,highWatermark:10)",
 ];
 for (const command of commands) scenario.run(command);
 const { brokers, topics, partitions } = scenario.state;
