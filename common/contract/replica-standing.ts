@@ -15,9 +15,9 @@ export type Placement =
   | "removing"
   /** A replica that no assignment lists, and that the partition cannot spare yet. */
   | "surplus"
-  /** No longer a replica. The broker keeps its copy until the replicas have synced their logs. */
+  /** No longer a replica. The replicas have not synced their logs since the removal. */
   | "retained"
-  /** No longer a replica. The replicas have synced, and the broker has not confirmed the deletion of its copy. */
+  /** No longer a replica, and the replicas have synced since. Only `keepReasonOf` permits the deletion of the copy. */
   | "released"
   | "none";
 
