@@ -56,3 +56,9 @@ function defaultFor({ value, isInternal }: MinIsrSetting, row: Sized, factor: nu
  */
 export const withMinIsr = (row: PartitionRow, minIsr: number): PartitionRow =>
   row.isr.length < minIsr ? { ...row, minIsr } : { ...withoutLastMembers(row), minIsr };
+
+/** The row with the min ISR that fits its assignment. */
+export function withFittingMinIsr(state: State, row: PartitionRow): PartitionRow {
+  const minIsr = minIsrOf(minIsrSettingOf(state, state.topics.get(row.topicId)!), row);
+  return minIsr === row.minIsr ? row : withMinIsr(row, minIsr);
+}

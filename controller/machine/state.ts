@@ -96,6 +96,13 @@ export interface Host {
 
 const NO_HOST: Host = { storeIdentity: "", incarnation: "" };
 
+/** A leader was chosen without grounds, which is a bug (next-row/grounds.ts). */
+export interface RejectedElection {
+  readonly topicId: TopicId;
+  readonly partition: PartitionIndex;
+  readonly reason: string;
+}
+
 /** What the controller knows of the cluster: committed, and nothing else. Values are replaced, never changed. */
 export interface State {
   readonly clusterId: string;
@@ -105,6 +112,8 @@ export interface State {
   readonly backupOptions: BackupOptions;
   /** Set at the takeover, not stored. */
   readonly host: Host;
+  /** Set while a running controller decides, not stored. Absent, as in tests: a leader without grounds throws. */
+  readonly onElectionRejected?: ((rejection: RejectedElection) => void) | undefined;
   readonly version: MetadataVersion;
   readonly nextBrokerEpoch: number;
   readonly nextProducerId: number;

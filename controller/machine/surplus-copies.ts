@@ -11,7 +11,7 @@ import {
   removedBrokersOf,
 } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { revised } from "./standing/revision.ts";
+import { withCurrentStandings } from "./standing/revision.ts";
 import { withRecalledCopies } from "./standing/transitions.ts";
 import { hasLeader, isAlive, type State } from "./state.ts";
 
@@ -58,5 +58,5 @@ function mayRepairNeedOthers(row: PartitionRow, remainingIsr: readonly BrokerId[
 export function withRemovedCopies(state: State, row: PartitionRow): PartitionRow {
   const usable = removedBrokersOf(row).filter((id) => !isDeclaredLost(row, id));
   const recalled = usable.filter((id) => isAlive(state, id) || mayBeAwaited(row, id));
-  return recalled.length === 0 ? row : revised(row, withRecalledCopies(row, recalled));
+  return recalled.length === 0 ? row : withCurrentStandings(row, withRecalledCopies(row, recalled));
 }

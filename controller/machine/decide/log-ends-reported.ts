@@ -1,14 +1,13 @@
 import { mayLead } from "#contract/replica-standing.ts";
-import type { PartitionRow } from "#contract/rows.ts";
 import { allowsUncleanElection } from "../circumstances.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { electBestLog } from "../log-comparison/election.ts";
 import { type Findings, findingsOf } from "../log-comparison/findings.ts";
 import { rebootedMembers } from "../log-comparison/wait-limits.ts";
+import type { ComparisonElection, Intent } from "../next-row/intent.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { canReportEnd, comparesLogs } from "../offline-partitions.ts";
-import { completed, originalOf } from "../reassignment.ts";
-import { revised } from "../standing/revision.ts";
+import { originalOf } from "../reassignment.ts";
 import { hasLeader, partitionOf, type State } from "../state.ts";
 
 /** The replicas of an offline partition have reported their logs. The best log leads once the wait is over. */
@@ -20,12 +19,18 @@ export function decideLogEndsReported(state: State, event: Extract<Event, { kind
   const { reason } = findings.wait;
   const hasTimer = reason !== "EligibleReplicaDown" || rebootedMembers(findings).length > 0;
   const isExpired = event.expired === reason && hasTimer;
-  const next = mayElect(state, findings, { isExpired }) ? rowAfterElection(state, row, findings) : findings.row;
-  return decided(next === row ? [] : [{ kind: "partition", row: next }]);
+  if (!mayElect(state, findings, { isExpired })) {
+    return decided(findings.row === row ? [] : rowChanges(state, row, { draft: findings.row }));
+  }
+  const evidence = { findings, reported: event.partition.ends, waitEndedBy: isExpired ? "timeout" : null } as const;
+  return decided(rowChanges(state, row, comparisonIntent(evidence)));
 }
 
-export const rowAfterElection = (state: State, row: PartitionRow, findings: Findings): PartitionRow =>
-  revised(row, completed(row, electBestLog(state, findings), { state }));
+export const comparisonIntent = (evidence: Omit<ComparisonElection, "kind">): Intent => ({
+  draft: evidence.findings.row,
+  election: { kind: "comparison", ...evidence },
+  removal: "ifSpare",
+});
 
 export function mayElect(state: State, findings: Findings, { isExpired }: { isExpired: boolean }): boolean {
   const { row, ends, wait, unanswered } = findings;

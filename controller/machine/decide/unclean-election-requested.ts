@@ -4,15 +4,14 @@ import type { AdminResponse } from "#contract/admin-calls.ts";
 import type { PartitionName } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
-import { circumstancesOf } from "../circumstances.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event, ReplicaEnd } from "../events.ts";
 import { findingsOf } from "../log-comparison/findings.ts";
 import { SILENCE_MS_MAX } from "../log-comparison/wait-limits.ts";
+import { nextRow } from "../next-row/next-row.ts";
 import { canReportEnd } from "../offline-partitions.ts";
-import { elect } from "../partition-election.ts";
 import { allPartitions, hasLeader, partitionByName, type State } from "../state.ts";
-import { rowAfterElection } from "./log-ends-reported.ts";
+import { comparisonIntent } from "./log-ends-reported.ts";
 
 type Answered = Extract<AdminResponse, { kind: "electLeaders" }>["partitions"][number];
 type Result = Pick<Answered, "errorCode" | "errorMessage">;
@@ -64,16 +63,20 @@ function electUnclean(
   ends: ReadonlyMap<string, readonly ReplicaEnd[]>,
 ): PartitionRow | Result {
   if (hasLeader(row)) return NOT_NEEDED;
-  const clean = elect(row, row, circumstancesOf(state));
+  const clean = nextRow(state, row, { election: { kind: "members" } });
   if (hasLeader(clean)) return clean;
-  const findings = findingsOf(state, row, ends.get(nameOf(row)) ?? []);
+  const reported = ends.get(nameOf(row)) ?? [];
+  const findings = findingsOf(state, row, reported);
   if (findings.unanswered.length > 0) {
     return unavailable(
       `The running replica on broker ${findings.unanswered.join(", ")} has not reported its log, which may be the ` +
         `best one. Retry: a replica counts as absent after ${SILENCE_MS_MAX / 1000} s without a response.`,
     );
   }
-  if (findings.ends.length > 0) return rowAfterElection(state, row, findings);
+  if (findings.ends.length > 0) {
+    const next = nextRow(state, row, comparisonIntent({ findings, reported, waitEndedBy: "administrator" }));
+    return hasLeader(next) ? next : unavailable("The controller has rejected the election. Its log says why.");
+  }
   const running = row.replicas.filter((broker) => canReportEnd(state, row, broker));
   if (running.length === 0) return unavailable("No replica of the partition is online.");
   return unavailable(`Broker ${running.join(", ")} cannot read its replica. The broker's log says why.`);

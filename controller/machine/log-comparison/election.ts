@@ -1,38 +1,36 @@
-import { assert } from "#base/assert.ts";
 import { type BrokerId, FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
 import { anyLossBefore, bothLosses, type KnownLoss, lossOf } from "#contract/known-loss.ts";
 import { isLastMember, lastKnownElrOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ReplicaEnd } from "../events.ts";
-import { nextLeaderEpoch } from "../partition-election.ts";
+import { nextLeaderEpoch } from "../next-row/epochs.ts";
 import { settleMembership } from "../standing/elr.ts";
 import { withCompared, withComparedMembers, withoutLastMembers } from "../standing/transitions.ts";
 import { isShuttingDown, type State } from "../state.ts";
-import { continuesEmptied, greatestEnd, isCurrent, isLastIsrKnown } from "./best-log.ts";
+import { continuesEmptied, isCurrent, isLastIsrKnown } from "./best-log.ts";
 import type { Findings } from "./findings.ts";
 import { compareEnds, epochsOf } from "./log-order.ts";
 import { checkOfElection } from "./loss-check.ts";
 
-/**
- * Elects the best of the logs that were reported. The election is clean if one of them belongs to an ELR member, and no
- * awaited replica is absent. Otherwise it sets `lossyEpoch`.
- */
-export function electBestLog(state: State, findings: Findings): PartitionRow {
+/** Whether an ELR member has reported its log, and no awaited replica is absent. Any other election is lossy. */
+export const isCleanElection = ({ wait }: Findings): boolean =>
+  wait.reason === "UncleanShutdown" && wait.brokers.length === 0;
+
+/** What follows from electing `best`: the membership, the record of a possible loss, and a deletion that it missed. */
+export function rowAfterComparison(state: State, findings: Findings, best: ReplicaEnd): PartitionRow {
   const { row, ends, wait } = findings;
-  const best = greatestEnd(row, ends);
-  assert(best !== null, "an election by log comparison has a candidate");
   const equal = ends.filter((end) => compareEnds(end, best) === 0).map(({ broker }) => broker);
   const winner = { leader: best.broker, equal, short: shortMembers(findings, best) };
   const led = wait.reason === "UncleanShutdown" ? afterCrash(state, findings, winner) : afterLoss(findings, winner);
-  const { leaderEpoch, lossyEpoch } = led;
-  const isLossy = lossyEpoch === leaderEpoch;
-  const next = isLossy
-    ? {
+  const leaderEpoch = nextLeaderEpoch(row);
+  const next = isCleanElection(findings)
+    ? led
+    : {
         ...led,
+        lossyEpoch: leaderEpoch,
         knownLoss: lossAfterElection(row, best, leaderEpoch),
         lossCheck: checkOfElection(state, findings, { best, leaderEpoch }),
-      }
-    : led;
+      };
   const logStart = lowerOffset(deletedEndOf(findings, best), best.logEnd);
   if (logStart <= (best.logStart ?? FIRST_OFFSET)) return next;
   return { ...next, missedDeletion: { leaderEpoch, logStart } };
@@ -67,15 +65,13 @@ function shortMembers({ row, ends }: Findings, best: ReplicaEnd): readonly Broke
 }
 
 /** An absent member stays eligible until the ISR reaches minIsr, because nothing is committed without it until then. */
-function afterCrash(state: State, { row, wait }: Findings, { leader, equal, short }: Winner): PartitionRow {
-  const leaderEpoch = nextLeaderEpoch(row);
-  const isClean = wait.brokers.length === 0;
+function afterCrash(state: State, findings: Findings, { leader, equal, short }: Winner): PartitionRow {
+  const { row } = findings;
   // A leader that has yet to consult the object store may extend its log.
-  const isFinal = isClean && row.awaitsStore !== true && row.awaitsRestore !== true;
+  const isFinal = isCleanElection(findings) && row.awaitsStore !== true && row.awaitsRestore !== true;
   const inSync = isFinal ? equal.filter((broker) => row.elr.includes(broker) && !isShuttingDown(state, broker)) : [];
-  const led = { ...withCompared(row, equal), leader, leaderEpoch, synced: row.synced && row.elr.includes(leader) };
-  const membership = settleMembership(led, { isr: [leader, ...inSync], notWhole: short });
-  return { ...led, ...membership, ...(isClean ? {} : { lossyEpoch: leaderEpoch }) };
+  const compared = { ...withCompared(row, equal), synced: row.synced && row.elr.includes(leader) };
+  return { ...compared, ...settleMembership(compared, { isr: [leader, ...inSync], notWhole: short }) };
 }
 
 /**
@@ -83,9 +79,7 @@ function afterCrash(state: State, { row, wait }: Findings, { leader, equal, shor
  * comparison needs the other members again.
  */
 function afterLoss({ row, ends }: Findings, { leader, equal }: Winner): PartitionRow {
-  const leaderEpoch = nextLeaderEpoch(row);
-  const cleared = withoutLastMembers(row);
-  const led = { ...cleared, leader, leaderEpoch, lossyEpoch: leaderEpoch, isr: [leader], synced: false };
+  const led = { ...withoutLastMembers(row), isr: [leader], synced: false };
   if (row.minIsr === 1) return led;
   const others = lastKnownElrOf(row).filter((id) => id !== leader && ends.some(({ broker }) => broker === id));
   return withComparedMembers(led, {

@@ -5,7 +5,8 @@ import type { PartitionRow } from "#contract/rows.ts";
 import type { ReplicaEnd } from "../events.ts";
 import { canReportEnd, comparesLogs } from "../offline-partitions.ts";
 import { settleMembership } from "../standing/elr.ts";
-import { revised } from "../standing/revision.ts";
+import { withCurrentStandings } from "../standing/revision.ts";
+import { isSameRow } from "../standing/row-comparison.ts";
 import { withIncomplete } from "../standing/transitions.ts";
 import type { State } from "../state.ts";
 import { withRemovedCopies } from "../surplus-copies.ts";
@@ -13,7 +14,7 @@ import { greatestEnd, isCurrent } from "./best-log.ts";
 
 /** What the responses to a log comparison show so far. */
 export interface Findings {
-  /** The row with its removed copies, or else with the losses that the responses prove. Unchanged: the same object. */
+  /** A draft with the removed copies, or else with the losses that the responses prove. Unchanged: the same row. */
   readonly row: PartitionRow;
   /** The readable logs of the registered processes. */
   readonly ends: readonly ReplicaEnd[];
@@ -57,7 +58,8 @@ function withProvenLosses(row: PartitionRow, ends: readonly ReplicaEnd[]): Parti
   const hasCandidates = row.elr.length === 0 || notWhole.length > 0 || row.missingEnd !== undefined;
   const best = greatestEnd(row, ends)!;
   const missingEnd = hasCandidates && best.logEnd < committedEnd ? committedEnd : undefined;
-  return revised(row, { ...withIncomplete(row, notWhole), ...membership, missingEnd });
+  const draft = withCurrentStandings(row, { ...withIncomplete(row, notWhole), ...membership, missingEnd });
+  return isSameRow(draft, row) ? row : draft;
 }
 
 /** The offset below which this replica knows that records were committed, and have not been discarded since. */

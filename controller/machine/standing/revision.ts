@@ -11,11 +11,16 @@ import { isSameRow } from "./row-comparison.ts";
 
 /** The changed row with its next partition epoch, or the same object when nothing differs. */
 export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "partitionEpoch">>): PartitionRow {
-  const merged = withCurrentDeclarations(row, { ...row, ...changed });
-  const next = tidied(withCurrentLossCheck(row, withCurrentMove(withCurrentComparison(merged))));
+  const next = withCurrentStandings(row, { ...row, ...changed });
   if (isSameRow(next, row)) return row;
   const epoch = partitionEpoch(row.partitionEpoch + 1);
   return compactRow({ ...next, partitionEpoch: epoch, ...(next.surplus === undefined ? {} : { surplusEpoch: epoch }) });
+}
+
+/** The draft without the standings and optional fields that no longer apply. @param before  the committed row. */
+export function withCurrentStandings(before: PartitionRow, draft: PartitionRow): PartitionRow {
+  const declared = withCurrentDeclarations(before, draft);
+  return tidied(withCurrentLossCheck(before, withCurrentMove(withCurrentComparison(declared))));
 }
 
 /** Omits the fields of moves that do not apply to the row's assignment. */
@@ -51,7 +56,7 @@ function withCurrentComparison(row: PartitionRow): PartitionRow {
     ...rest,
     ...(uncompared.length === 0 ? {} : { uncompared }),
     ...(missingEnd === undefined || row.leader !== NO_BROKER ? {} : { missingEnd }),
-    ...(missedDeletion?.leaderEpoch === row.leaderEpoch ? { missedDeletion } : {}),
+    ...(missedDeletion !== undefined && missedDeletion.leaderEpoch >= row.leaderEpoch ? { missedDeletion } : {}),
     ...(knownLoss !== undefined && knownLoss.lossyEpoch === row.lossyEpoch ? { knownLoss } : {}),
   };
 }

@@ -16,7 +16,7 @@ export const excuseBugs: readonly InjectedBug[] = [
   },
   {
     name: "expired-wait-elects-worst-log",
-    replaces: "controller/machine/log-comparison/election.ts",
+    replaces: "controller/machine/next-row/leader.ts",
     story: "after a loss, an election that does not wait for an absent replica chooses the worst log",
     needs: ["outages", "write-back"],
   },

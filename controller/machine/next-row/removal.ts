@@ -1,0 +1,33 @@
+import { replicaShortageOf } from "#contract/removed-copies.ts";
+import { hasRemovedCopies } from "#contract/replica-standing.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import { withFittingMinIsr } from "../min-isr.ts";
+import { awaitsTargetSync, awaitsUpgrade, canSync, isTargetInSync } from "../reassignment.ts";
+import { withoutReplicas } from "../standing/transitions.ts";
+import type { State } from "../state.ts";
+import { spareReplicasOf } from "../surplus-copies.ts";
+
+/**
+ * The draft without its spare surplus replicas, and with its reassignment completed if the entire target is in sync and
+ * includes the leader. A departing leader transfers leadership first, so that no record sent with acks=1 is lost.
+ * Removed brokers keep their copies while `awaitsSync` is set, and then until `keepReasonOf` permits the deletion.
+ */
+export function withoutSpareReplicas(
+  state: State,
+  draft: PartitionRow,
+  { isTargetSynced }: { isTargetSynced: boolean },
+): PartitionRow {
+  const row = withoutReplicas(draft, spareReplicasOf(draft));
+  const isDone =
+    isTargetInSync(row) &&
+    !row.removing.includes(row.leader) &&
+    !awaitsUpgrade(state, row) &&
+    (isTargetSynced || !awaitsTargetSync(state, row));
+  const next = isDone ? withFittingMinIsr(state, { ...withoutReplicas(row, row.removing), adding: [] }) : row;
+  const hasRemovedNow = next.replicas.length < draft.replicas.length;
+  const isShort = hasRemovedCopies(next) && replicaShortageOf(next) !== null;
+  // Records are committed up to the moment of a removal, and no sync precedes a cancellation.
+  const needsSync = hasRemovedNow || isShort || (next.awaitsSync === true && !isTargetSynced);
+  if (needsSync && canSync(state, next.replicas)) return { ...next, awaitsSync: true };
+  return next.awaitsSync === undefined ? next : { ...next, awaitsSync: undefined };
+}
