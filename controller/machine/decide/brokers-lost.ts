@@ -1,10 +1,8 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { Change } from "../changes.ts";
-import { circumstancesOf } from "../circumstances.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { elect } from "../partition-election.ts";
-import { settleMembership } from "../standing/elr.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { partitionsWhere, type State } from "../state.ts";
 import { successorsOf } from "../successors.ts";
 
@@ -21,9 +19,8 @@ export function decideBrokersLost(state: State, event: Extract<Event, { kind: "b
   const successors = successorsOf(state, dead);
   for (const { row } of partitionsWhere(state, ({ isr }) => isr.some(isDead))) {
     const isr = row.isr.filter((broker) => !dead.has(broker));
-    const circumstances = circumstancesOf(state, { dead, successor: successors.get(row) });
-    const next = elect(row, settleMembership(row, { isr }), circumstances);
-    changes.push({ kind: "partition", row: next });
+    const election = { kind: "members", dead, successor: successors.get(row) } as const;
+    changes.push(...rowChanges(state, row, { membership: { isr }, election }));
   }
   for (const broker of dead) {
     changes.push({ kind: "broker", broker: { ...state.brokers.get(broker)!, isFenced: true } });
