@@ -1,7 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { NO_BROKER } from "#base/ids.ts";
 import { type Circumstances, elect } from "./partition-election.ts";
-import { leaderEpochAfterRestart } from "./restart.ts";
 import { revised } from "./standing/revision.ts";
 import { ids, rowWith } from "./testing/rows.ts";
 
@@ -55,9 +54,5 @@ describe("election", () => {
     const row = elect(rowWith({ isr: ids(1) }), membership([], [1]), alive(2, 3));
     expect(row).toMatchObject({ leader: NO_BROKER, leaderEpoch: 6, isr: [], elr: ids(1) });
     expect(elect(row, row, alive(2, 3))).toBe(row);
-  });
-
-  test("a restarted leader leads in a new epoch", () => {
-    expect(leaderEpochAfterRestart(rowWith())).toBe(6);
   });
 });

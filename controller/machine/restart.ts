@@ -1,9 +1,8 @@
-import type { BrokerEpoch, LeaderEpoch } from "#base/ids.ts";
+import type { BrokerEpoch } from "#base/ids.ts";
 import { can, RECORDS_INCARNATION } from "#contract/abilities.ts";
 import type { Predecessor, Registration } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "./changes.ts";
-import { nextLeaderEpoch } from "./partition-election.ts";
 import { type BrokerRecord, UNKNOWN_STORAGE } from "./state.ts";
 
 /*
@@ -56,12 +55,6 @@ export const isOlderCopy = (record: BrokerRecord, { cleanStopOf, predecessors }:
 
 const isProcessOf = (record: BrokerRecord, { incarnation }: Predecessor): boolean =>
   incarnation === null ? !can(record, RECORDS_INCARNATION) : incarnation === record.incarnation;
-
-/**
- * The leader epoch in which a restarted leader continues. It is a new epoch: the previous process may have appended
- * records that no other replica has, and a pair of epoch and offset must never identify two records.
- */
-export const leaderEpochAfterRestart = (row: PartitionRow): LeaderEpoch => nextLeaderEpoch(row);
 
 /**
  * The commits of a registration, in order: first the effects on the partitions, then the broker's registry entry. If

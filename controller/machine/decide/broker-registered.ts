@@ -1,29 +1,21 @@
-import { type BrokerEpoch, type BrokerId, brokerEpoch, NO_BROKER } from "#base/ids.ts";
+import { type BrokerEpoch, brokerEpoch } from "#base/ids.ts";
 import { can, COMPARES_LOGS } from "#contract/abilities.ts";
 import { CONTRACT_VERSION, type Registration } from "#contract/control.ts";
 import { damageOf, INTACT } from "#contract/partition-damage.ts";
-import { brokersWithCopies, hasAckedAllCommits, isIncomplete } from "#contract/replica-standing.ts";
+import { brokersWithCopies, hasAckedAllCommits } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { backupMismatch } from "../backup/broker-support.ts";
 import type { Change } from "../changes.ts";
-import { circumstancesOf } from "../circumstances.ts";
 import { withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import { demotionAfterRestart } from "../demotion/demoted-brokers.ts";
 import type { Event } from "../events.ts";
 import { internalTopicsAfterGrowth } from "../internal-topic-growth.ts";
 import { checkAfterReturn } from "../log-comparison/loss-check.ts";
+import type { Election, Intent } from "../next-row/intent.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { comparesLogs } from "../offline-partitions.ts";
-import { type Circumstances, elect } from "../partition-election.ts";
-import {
-  hasDiskDamage,
-  hasStoppedCleanly,
-  leaderEpochAfterRestart,
-  registrationCommits,
-  remainderOf,
-} from "../restart.ts";
-import { settleMembership } from "../standing/elr.ts";
-import { revised } from "../standing/revision.ts";
+import { hasDiskDamage, hasStoppedCleanly, registrationCommits, remainderOf } from "../restart.ts";
 import { withIncomplete, withUncompared } from "../standing/transitions.ts";
 import { partitionsWhere, type BrokerRecord, type State, UNKNOWN_STORAGE } from "../state.ts";
 import { mirroringMismatch } from "../mirror/support.ts";
@@ -118,7 +110,7 @@ function recordOf(registration: Registration, epoch: BrokerEpoch, known: BrokerR
 function checksAfterReconnection(state: State, { id: broker, epoch: brokerEpoch }: BrokerRecord): Change[] {
   return partitionsWhere(state, ({ lossCheck }) => lossCheck !== undefined).flatMap(({ row }) => {
     const lossCheck = checkAfterReturn(state, row, { broker, brokerEpoch, isIntact: true });
-    return lossCheck === row.lossCheck ? [] : { kind: "partition", row: revised(row, { lossCheck }) };
+    return lossCheck === row.lossCheck ? [] : rowChanges(state, row, { draft: { ...row, lossCheck } });
   });
 }
 
@@ -138,14 +130,11 @@ function consequencesOf(state: State, known: BrokerRecord, registration: Registr
   for (const { row } of partitionsWhere(state, ({ replicas }) => replicas.includes(known.id))) {
     const damaged = damageAfterRestart(row, known, registration);
     const base = damaged === row.damaged ? row : { ...row, damaged };
-    const circumstances = circumstancesOf(state, { successor: successors?.get(row) });
-    const restart = { row: base, known, registration, mustCompare };
-    const lossCheck = checkAfterRestart(state, restart);
-    const next = rowAfterRestart(
-      lossCheck === row.lossCheck ? restart : { ...restart, row: { ...base, lossCheck } },
-      circumstances,
-    );
-    if (next !== row) changes.push({ kind: "partition", row: revised(row, { ...next, damaged }) });
+    const lossCheck = checkAfterRestart(state, { row: base, known, registration, mustCompare });
+    const draft = lossCheck === row.lossCheck ? base : { ...base, lossCheck };
+    const election = { kind: "members", successor: successors?.get(row) } as const;
+    const intent = intentAfterRestart({ row: draft, known, registration, mustCompare }, election);
+    if (intent !== null || draft !== row) changes.push(...rowChanges(state, row, intent ?? { draft }));
   }
   return changes;
 }
@@ -173,29 +162,21 @@ interface Restart {
   readonly mustCompare: boolean;
 }
 
-function rowAfterRestart(
-  { row, known, registration, mustCompare }: Restart,
-  circumstances: Circumstances,
-): PartitionRow {
+/** What the restart means for the replica's standing and for the leader; null if it means nothing. */
+function intentAfterRestart({ row, known, registration, mustCompare }: Restart, election: Election): Intent | null {
   const broker = known.id;
-  if (!hasAckedAllCommits(row, broker)) return row;
+  if (!hasAckedAllCommits(row, broker)) return null;
   const remainder = remainderOf(known, registration, row);
-  if (remainder === "whole") {
-    if (mustCompare && brokersWithCopies(row).length > 1) return rowAfterCrash(row, broker, circumstances);
-    if (row.leader !== broker) return row;
-    return revised(row, { leaderEpoch: leaderEpochAfterRestart(row) });
+  if (remainder !== "whole") {
+    const out = remainder === "gone" ? { gone: [broker] } : { notWhole: [broker] };
+    const draft = hasDiskDamage(known, registration, row) ? withIncomplete(row, [broker]) : row;
+    return { draft, membership: { isr: row.isr, ...out }, election };
   }
-  const out = remainder === "gone" ? { gone: [broker] } : { notWhole: [broker] };
-  const next = elect(row, settleMembership(row, { isr: row.isr, ...out }), circumstances);
-  if (!hasDiskDamage(known, registration, row) || isIncomplete(row, broker)) return next;
-  return withIncomplete(next, [broker], row);
-}
-
-/** The replica stays in the ISR or ELR, but leads only after its log was compared. */
-function rowAfterCrash(row: PartitionRow, broker: BrokerId, circumstances: Circumstances): PartitionRow {
-  const crashed = withUncompared(row, broker);
-  if (row.leader !== broker) return revised(row, crashed);
-  const deposed = { ...crashed, leader: NO_BROKER };
-  const next = elect(deposed, settleMembership(deposed, { isr: row.isr }), circumstances);
-  return { ...next, leaderEpoch: leaderEpochAfterRestart(row) };
+  if (mustCompare && brokersWithCopies(row).length > 1) {
+    // The replica stays in the ISR or ELR, but leads only after its log was compared.
+    const draft = withUncompared(row, broker);
+    return row.leader === broker ? { draft, deposesLeader: true, membership: { isr: row.isr }, election } : { draft };
+  }
+  // The previous process may have appended records that no other replica has.
+  return row.leader === broker ? { draft: row, startsLeaderEpoch: true } : null;
 }
