@@ -3,16 +3,14 @@ import { isCoordinatorTopic, isUserTopic, withFixedConfig } from "#contract/inte
 import { awaitsComparison, hasRemovedCopies, removedBrokersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
-import { circumstancesOf } from "../circumstances.ts";
 import { listsFormerReplicas } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import { minIsrOf, minIsrSettingOf, withMinIsr } from "../min-isr.ts";
 import { withoutMirror } from "../mirror/mirror-states.ts";
+import type { Intent } from "../next-row/intent.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { needsComparison } from "../offline-partitions.ts";
-import { type Circumstances, elect } from "../partition-election.ts";
-import { completed, isReassigning } from "../reassignment.ts";
-import { settleMembership } from "../standing/elr.ts";
-import { revised } from "../standing/revision.ts";
+import { isReassigning } from "../reassignment.ts";
 import { withComparisonWaived, withoutRemovedCopies } from "../standing/transitions.ts";
 import { isAlive, type State, topicConfigOf } from "../state.ts";
 
@@ -29,7 +27,6 @@ import { isAlive, type State, topicConfigOf } from "../state.ts";
  */
 export function decideCircumstancesChanged(state: State): Decision {
   const changes: Change[] = [];
-  const circumstances = circumstancesOf(state);
   for (const [topicId, rows] of state.partitions) {
     const topic = state.topics.get(topicId);
     if (topic === undefined) {
@@ -44,9 +41,8 @@ export function decideCircumstancesChanged(state: State): Decision {
     for (const row of rows) {
       const synced = row.synced && mayBeSynced;
       const minIsr = minIsrOf(setting, row);
-      if (synced === row.synced && minIsr === row.minIsr && isSteady(state, row, circumstances)) continue;
-      const next = fitted(state, { circumstances, minIsr, synced }, row);
-      if (next !== row) changes.push({ kind: "partition", row: next });
+      if (synced === row.synced && minIsr === row.minIsr && isSteady(state, row)) continue;
+      changes.push(...rowChanges(state, row, intentOf(state, row, { minIsr, synced })));
     }
   }
   return decided(changes);
@@ -63,14 +59,14 @@ function repairedTopic(topic: TopicRow): TopicRow {
   return { ...unowned, config };
 }
 
-/** True for nearly every row, and much cheaper than finding out that `fitted` changes nothing. */
-function isSteady(state: State, row: PartitionRow, circumstances: Circumstances): boolean {
+/** True for nearly every row, and much cheaper than finding out that the intent changes nothing. */
+function isSteady(state: State, row: PartitionRow): boolean {
   if (isReassigning(row) || hasRemovedCopies(row) || listsFormerReplicas(row)) return false;
   // A controller of version 0.2.0 keeps these fields when it changes the assignment.
   if (row.moveCause !== undefined || row.substitutes !== undefined) return false;
   if (needsComparison(row)) return true;
   if (row.missingEnd !== undefined || mayStayUncompared(state, row)) return false;
-  for (const broker of row.isr) if (!circumstances.isAlive(broker)) return false;
+  for (const broker of row.isr) if (!isAlive(state, broker)) return false;
   return row.isr.includes(row.leader);
 }
 
@@ -78,21 +74,14 @@ function isSteady(state: State, row: PartitionRow, circumstances: Circumstances)
 const mayStayUncompared = (state: State, row: PartitionRow): boolean =>
   awaitsComparison(row) && !row.replicas.every((id) => can(state.brokers.get(id) ?? {}, COMPARES_LOGS));
 
-function fitted(
-  state: State,
-  settings: { circumstances: Circumstances; minIsr: number; synced: boolean },
-  row: PartitionRow,
-): PartitionRow {
-  const { circumstances, minIsr, synced } = settings;
+function intentOf(state: State, row: PartitionRow, { minIsr, synced }: { minIsr: number; synced: boolean }): Intent {
   const sized = minIsr === row.minIsr ? row : withMinIsr(row, minIsr);
   // A broker that has left the cluster can no longer confirm a deletion.
   const departed = removedBrokersOf(row).filter((broker) => !state.brokers.has(broker));
-  const waived = (draft: PartitionRow): PartitionRow =>
-    mayStayUncompared(state, row) ? withComparisonWaived(draft) : draft;
-  const base = waived({ ...withoutRemovedCopies(sized, departed), synced });
-  const isr = base.isr.filter((broker) => isAlive(state, broker));
-  const isSettled = isr.length === base.isr.length && isr.includes(base.leader);
-  const next = isSettled ? base : elect(base, settleMembership(base, { isr }), circumstances);
-  // The partition epoch is bumped once, however many changes the step has.
-  return revised(row, waived(completed(row, next, { state })));
+  const fitted = { ...withoutRemovedCopies(sized, departed), synced };
+  const draft = mayStayUncompared(state, row) ? withComparisonWaived(fitted) : fitted;
+  const isr = row.isr.filter((broker) => isAlive(state, broker));
+  const isSettled = isr.length === row.isr.length && isr.includes(row.leader);
+  if (isSettled) return { draft, removal: "ifSpare" };
+  return { draft, membership: { isr }, election: { kind: "members" }, removal: "ifSpare" };
 }
