@@ -1,12 +1,10 @@
 import { possibleLoss } from "#contract/loss-check.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { circumstancesOf } from "../circumstances.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
+import type { Intent } from "../next-row/intent.ts";
+import { changesBetween, nextRow, rowChanges } from "../next-row/next-row.ts";
 import { canReportEnd } from "../offline-partitions.ts";
-import { elect, nextLeaderEpoch } from "../partition-election.ts";
-import { settleMembership } from "../standing/elr.ts";
-import { revised } from "../standing/revision.ts";
 import { withIncomplete } from "../standing/transitions.ts";
 import { isAlive, partitionOf, type State } from "../state.ts";
 
@@ -18,8 +16,8 @@ export function decideConflictChecked(state: State, event: Checked): Decision {
   const row = partitionOf(state, conflict);
   if (row === null || row.leader !== broker || row.leaderEpoch !== conflict.leaderEpoch) return decided([]);
   if (verdict === "resigned") {
-    const next = afterResignation(state, row, event);
-    return decided([{ kind: "partition", row: next }], { kind: "moved", isMoved: next.leader !== broker });
+    const next = nextRow(state, row, intentAfterResignation(state, row, event));
+    return decided(changesBetween(row, next), { kind: "moved", isMoved: next.leader !== broker });
   }
   // Records that an earlier lossy election discarded are already counted.
   const isLoss = verdict === "superseded" && conflict.isCommitted;
@@ -28,8 +26,8 @@ export function decideConflictChecked(state: State, event: Checked): Decision {
   // A replica that the election did not wait for may have committed records too.
   const isDisproved = isLoss && row.lossCheck !== undefined && row.lossCheck.result !== "possible";
   const lossCheck = isDisproved ? possibleLoss(lossyEpoch ?? row.leaderEpoch) : row.lossCheck;
-  const next = isLoss ? revised(row, { lossyEpoch, lossCheck }) : row;
-  return decided(next === row ? [] : [{ kind: "partition", row: next }], { kind: "truncate" });
+  const changes = isLoss ? rowChanges(state, row, { draft: { ...row, lossyEpoch, lossCheck } }) : [];
+  return decided(changes, { kind: "truncate" });
 }
 
 /**
@@ -37,29 +35,27 @@ export function decideConflictChecked(state: State, event: Checked): Decision {
  * replicas that lose their eligibility may lack committed records, but they have the rest, so log comparison still
  * waits for them.
  */
-function afterResignation(state: State, row: PartitionRow, { broker, conflict, followers }: Checked): PartitionRow {
-  const { follower, followerEpoch, isCommitted } = conflict;
-  const leaderEpoch = nextLeaderEpoch(row);
+function intentAfterResignation(state: State, row: PartitionRow, report: Checked): Intent {
+  const { broker, followers } = report;
+  const { follower, followerEpoch, isCommitted } = report.conflict;
   const isUnchanged =
     row.replicas.includes(follower) &&
     canReportEnd(state, row, follower) &&
     state.brokers.get(follower)?.epoch === followerEpoch;
-  if (!isUnchanged) return revised(row, { leaderEpoch });
+  if (!isUnchanged) return { startsLeaderEpoch: true };
   // A follower that was out of sync has more than the leader, but eligible replicas may have more still.
   const eligible = [...row.isr, ...row.elr];
   const uncompared = eligible.includes(follower)
     ? []
     : eligible.filter((id) => id !== broker && !followers.includes(id));
   const notWhole = row.replicas.filter((id) => id !== follower && !uncompared.includes(id));
-  const marked = isCommitted ? withIncomplete(row, [broker, ...followers]) : row;
+  const draft = isCommitted ? withIncomplete(row, [broker, ...followers]) : row;
   if (isCommitted && uncompared.length > 0) {
     // The leader has lost committed records, so it is treated as if its recovery had noticed that.
-    const circumstances = circumstancesOf(state);
-    return elect(marked, settleMembership(row, { isr: row.isr, notWhole }), circumstances);
+    return { draft, membership: { isr: row.isr, notWhole }, election: { kind: "members" } };
   }
   // This also happens without damage, so the partition waits for no broker that is down. The follower cannot commit
   // before the others in its ISR have compared their logs.
   const isr = [follower, ...uncompared.filter((id) => isAlive(state, id))];
-  const membership = settleMembership({ ...row, leader: follower }, { isr, notWhole });
-  return revised(row, { ...marked, leader: follower, leaderEpoch, synced: false, ...membership });
+  return { draft, election: { kind: "conflict", report, membership: { isr, notWhole } }, startsLeaderEpoch: true };
 }
