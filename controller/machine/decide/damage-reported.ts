@@ -1,14 +1,9 @@
-import type { BrokerId } from "#base/ids.ts";
 import { damageOf } from "#contract/partition-damage.ts";
-import type { PartitionRow } from "#contract/rows.ts";
-import { circumstancesOf } from "../circumstances.ts";
 import { withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { type Circumstances, elect, nextLeaderEpoch } from "../partition-election.ts";
-import { completed } from "../reassignment.ts";
-import { settleMembership } from "../standing/elr.ts";
-import { revised } from "../standing/revision.ts";
+import type { Intent } from "../next-row/intent.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { withIncomplete } from "../standing/transitions.ts";
 import { hasLeader, partitionOf, type State } from "../state.ts";
 
@@ -23,21 +18,21 @@ export function decideDamageReported(state: State, event: Extract<Event, { kind:
   if (state.brokers.get(broker)?.epoch !== brokerEpoch) return decided([]);
   const damaged = withDamage(row, broker, report);
   if (damaged === row.damaged) return decided([]);
-  const circumstances = circumstancesOf(state);
-  let next: PartitionRow = { ...row, damaged };
-  if (report.failure !== undefined && report.failure !== damageOf(row, broker).failure) {
-    next = afterFailure(next, broker, circumstances);
-  } else if (!hasLeader(row)) next = elect(next, next, circumstances);
-  next = completed(row, next, { state });
-  // `next` has no `damaged` field if the last entry was removed.
-  return decided([{ kind: "partition", row: revised(row, { ...next, damaged: next.damaged }) }]);
-}
-
-/**
- * The replica may lack records that it has acknowledged. Its broker epoch stays the same, so only a new leader epoch
- * invalidates those acknowledgements and the ISR proposals that rely on them.
- */
-function afterFailure(row: PartitionRow, broker: BrokerId, circumstances: Circumstances): PartitionRow {
-  const elected = elect(row, settleMembership(row, { isr: row.isr, notWhole: [broker] }), circumstances);
-  return { ...withIncomplete(elected, [broker], row), leaderEpoch: nextLeaderEpoch(row) };
+  const draft = { ...row, damaged };
+  const election = { kind: "members" } as const;
+  const isNewFailure = report.failure !== undefined && report.failure !== damageOf(row, broker).failure;
+  if (!isNewFailure) {
+    const intent: Intent = { draft, election: hasLeader(row) ? undefined : election, removal: "ifSpare" };
+    return decided(rowChanges(state, row, intent));
+  }
+  // The replica may lack records that it has acknowledged. Its broker epoch stays the same, so only a new leader epoch
+  // invalidates those acknowledgements and the ISR proposals that rely on them.
+  const intent: Intent = {
+    draft: withIncomplete(draft, [broker]),
+    membership: { isr: row.isr, notWhole: [broker] },
+    election,
+    removal: "ifSpare",
+    startsLeaderEpoch: true,
+  };
+  return decided(rowChanges(state, row, intent));
 }
