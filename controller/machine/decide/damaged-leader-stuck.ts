@@ -1,10 +1,7 @@
-import type { BrokerId } from "#base/ids.ts";
-import { circumstancesOf } from "../circumstances.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { movesFromDamaged } from "../leader-moves.ts";
-import { elect } from "../partition-election.ts";
-import { settleMembership } from "../standing/elr.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { partitionOf, type State } from "../state.ts";
 
 /**
@@ -18,7 +15,6 @@ export function decideDamagedLeaderStuck(
   const row = partitionOf(state, move);
   if (row === null || !state.topics.has(row.topicId) || row.leaderEpoch !== move.leaderEpoch) return decided([]);
   if (!movesFromDamaged(state, row).some(({ target }) => target === move.target)) return decided([]);
-  const membership = settleMembership(row, { isr: row.isr.filter((broker) => broker !== row.leader) });
-  const circumstances = { ...circumstancesOf(state), isAlive: (broker: BrokerId) => broker === move.target };
-  return decided([{ kind: "partition", row: elect(row, membership, circumstances) }]);
+  const membership = { isr: row.isr.filter((broker) => broker !== row.leader) };
+  return decided(rowChanges(state, row, { membership, election: { kind: "members", successor: move.target } }));
 }
