@@ -1,5 +1,4 @@
 import { isAutomatic } from "#contract/demotion.ts";
-import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import { demotionChange, isObsolete } from "../demotion/demoted-brokers.ts";
@@ -11,10 +10,9 @@ import {
   withSuccessor,
 } from "../demotion/demoted-rows.ts";
 import type { DemotionEvent } from "../events.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { isAlive, isAvailable, partitionOf, partitionsWhere, type State } from "../state.ts";
 import { successorsOf } from "../successors.ts";
-
-const partitionChange = (row: PartitionRow): Change => ({ kind: "partition", row });
 
 /** The controller's own steps of a demotion. Each step is safe for any broker at any time: a verdict may be wrong. */
 export function decideDemotionStep(state: State, event: DemotionEvent): Decision {
@@ -33,24 +31,24 @@ export function decideDemotionStep(state: State, event: DemotionEvent): Decision
       return decided(isAutomatic(demotion) || isObsolete(state, demotion) ? [demotionChange(record, undefined)] : []);
     case "demotedFollowersFound": {
       const spared = partitionsWhere(state, (row) => isSpareFollower(state, row, broker));
-      return decided(spared.map(({ row }) => partitionChange(withoutFollower(row, broker))));
+      return decided(spared.flatMap(({ row }) => rowChanges(state, row, withoutFollower(row, broker))));
     }
     case "demotedLeadersStuck":
-      return decided(forcedElections(state, event).map(partitionChange));
+      return decided(forcedElections(state, event));
   }
 }
 
 function forcedElections(
   state: State,
   { broker, partitions }: Extract<DemotionEvent, { kind: "demotedLeadersStuck" }>,
-): PartitionRow[] {
+): Change[] {
   const successors = successorsOf(state, new Set([broker]));
   return partitions.flatMap((stuck) => {
     const row = partitionOf(state, stuck);
     if (row?.leader !== broker || row.leaderEpoch !== stuck.leaderEpoch) return [];
     const inSync = successors.get(row);
-    if (inSync !== undefined && isAvailable(state, inSync)) return withSuccessor(state, row, inSync);
+    if (inSync !== undefined && isAvailable(state, inSync)) return rowChanges(state, row, withSuccessor(inSync));
     const eligible = eligibleSuccessor(state, row);
-    return eligible === undefined ? [] : withEligibleSuccessor(state, row, eligible);
+    return eligible === undefined ? [] : rowChanges(state, row, withEligibleSuccessor(eligible));
   });
 }

@@ -1,15 +1,11 @@
-import { assert } from "#base/assert.ts";
-import { type BrokerId, NO_BROKER } from "#base/ids.ts";
+import type { BrokerId } from "#base/ids.ts";
 import { healthyMembersMin, isExcludedByDemotion } from "#contract/demoted-replicas.ts";
 import { NO_BROKERS } from "#contract/packed-partitions.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import { isIntactHolder } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { circumstancesOf } from "../circumstances.ts";
 import { canTakeOver } from "../leader-moves.ts";
-import { elect } from "../partition-election.ts";
-import { settleMembership } from "../standing/elr.ts";
-import { revised } from "../standing/revision.ts";
+import type { Intent } from "../next-row/intent.ts";
 import { isAvailable, partitionsWhere, type State } from "../state.ts";
 
 /** Whether the broker is a demoted follower in the ISR, and the partition can spare it. */
@@ -45,20 +41,18 @@ export function remainingMembers(state: State, broker: BrokerId): Set<BrokerId> 
   return new Set(rows.some(isPending) ? [] : rows.flatMap(({ isr }) => (isr.includes(broker) ? [] : isr)));
 }
 
-export function withoutFollower(row: PartitionRow, broker: BrokerId): PartitionRow {
-  const isr = row.isr.filter((member) => member !== broker);
-  return revised(row, settleMembership(row, { isr }));
-}
+export const withoutFollower = (row: PartitionRow, broker: BrokerId): Intent => ({
+  membership: { isr: row.isr.filter((member) => member !== broker) },
+});
 
 /**
  * Replaces a demoted leader as in a failover. `successor` is in sync, so it has every committed record. The old leader
  * stays in the ISR for as long as the partition needs it.
  */
-export function withSuccessor(state: State, row: PartitionRow, successor: BrokerId): PartitionRow {
-  const next = elect({ ...row, leader: NO_BROKER }, row, circumstancesOf(state, { successor }));
-  assert(next.leader === successor, "a demoted leader is replaced by the chosen in-sync replica");
-  return next;
-}
+export const withSuccessor = (successor: BrokerId): Intent => ({
+  deposesLeader: true,
+  election: { kind: "members", successor },
+});
 
 /** The ELR member that can replace a leader that is alone in the ISR, such as a leader that reaches no follower. */
 export function eligibleSuccessor(state: State, row: PartitionRow): BrokerId | undefined {
@@ -67,9 +61,7 @@ export function eligibleSuccessor(state: State, row: PartitionRow): BrokerId | u
 }
 
 /** Nothing was committed since `successor` entered the ELR. The old leader takes its place there. */
-export function withEligibleSuccessor(state: State, row: PartitionRow, successor: BrokerId): PartitionRow {
-  const next = elect(row, settleMembership(row, { isr: NO_BROKERS }), circumstancesOf(state, { successor }));
-  assert(next.leader === successor, "a demoted leader is replaced by the chosen ELR member");
-  assert(next.elr.includes(row.leader), "a demoted leader that was alone in the ISR stays eligible");
-  return next;
-}
+export const withEligibleSuccessor = (successor: BrokerId): Intent => ({
+  membership: { isr: NO_BROKERS },
+  election: { kind: "members", successor },
+});
