@@ -1,9 +1,7 @@
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { canTakeOver } from "../leader-moves.ts";
-import { nextLeaderEpoch } from "../partition-election.ts";
-import { completed } from "../reassignment.ts";
-import { revised } from "../standing/revision.ts";
+import { changesBetween, nextRow } from "../next-row/next-row.ts";
 import { partitionOf, type State } from "../state.ts";
 
 /**
@@ -20,8 +18,7 @@ export function decideHandOverAnswered(state: State, event: Extract<Event, { kin
     row.leaderEpoch === event.leaderEpoch &&
     canTakeOver(state, row, event.target);
   if (!isPossible) return decided([], { kind: "moved", isMoved: false });
-  const led = { ...row, leader: event.target, leaderEpoch: nextLeaderEpoch(row) };
   // This may have been the last step of a reassignment.
-  const next = revised(row, completed(row, led, { state }));
-  return decided([{ kind: "partition", row: next }], { kind: "moved", isMoved: true });
+  const next = nextRow(state, row, { election: { kind: "handOver", answer: event }, removal: "ifSpare" });
+  return decided(changesBetween(row, next), { kind: "moved", isMoved: next.leader === event.target });
 }
