@@ -7,10 +7,8 @@ import type { PartitionRow } from "#contract/rows.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { settledLoss } from "../lossy-epoch.ts";
-import { completed } from "../reassignment.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { isSameProcess } from "../restart.ts";
-import { settleMembership } from "../standing/elr.ts";
-import { revised } from "../standing/revision.ts";
 import { withCompared, withIncomplete } from "../standing/transitions.ts";
 import { partitionOf, type State } from "../state.ts";
 
@@ -35,14 +33,10 @@ export function decideIsrProposed(state: State, event: Extract<Event, { kind: "i
   const added = isr.filter((id) => !row.isr.includes(id));
   const confirmed = row.isr.filter((id) => proposal.compared?.includes(id) === true);
   const compared = awaitsComparison(row) ? withCompared(row, [...added, ...confirmed]) : row;
-  const settled = {
-    ...(notWhole.length > 0 ? withIncomplete(compared, notWhole) : compared),
-    ...settleMembership(row, { isr, notWhole }),
-    ...settledLoss({ ...row, isr }),
-  };
-  const next = revised(row, completed(row, settled, { state }));
-  if (next === row) return refuse("the ISR is unchanged");
-  return decided([{ kind: "partition", row: next }]);
+  const doubted = notWhole.length > 0 ? withIncomplete(compared, notWhole) : compared;
+  const draft = { ...doubted, ...settledLoss({ ...row, isr }) };
+  const changes = rowChanges(state, row, { draft, membership: { isr, notWhole }, removal: "ifSpare" });
+  return changes.length === 0 ? refuse("the ISR is unchanged") : decided(changes);
 }
 
 function memberProblem(state: State, row: PartitionRow, proposal: IsrProposal): string | null {
