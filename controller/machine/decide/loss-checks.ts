@@ -4,7 +4,7 @@ import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { checkAfterReport, checkAfterTakeover } from "../log-comparison/loss-check.ts";
-import { revised } from "../standing/revision.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { hasLeader, partitionOf, partitionsWhere, type State } from "../state.ts";
 
 type LossCheckEvent = Extract<Event, { kind: `lossChecks${string}` }>;
@@ -13,7 +13,7 @@ type LossCheckEvent = Extract<Event, { kind: `lossChecks${string}` }>;
 export function decideLossChecks(state: State, event: LossCheckEvent): Decision {
   const changes: Change[] = [];
   for (const [row, lossCheck] of checksAfter(state, event)) {
-    if (lossCheck !== row.lossCheck) changes.push({ kind: "partition", row: revised(row, { lossCheck }) });
+    if (lossCheck !== row.lossCheck) changes.push(...rowChanges(state, row, { draft: { ...row, lossCheck } }));
   }
   return decided(changes);
 }
