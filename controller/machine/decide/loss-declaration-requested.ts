@@ -7,8 +7,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import { withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { nextLeaderEpoch } from "../partition-election.ts";
-import { revised } from "../standing/revision.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { withCopySetAside, withDeclaredLoss } from "../standing/transitions.ts";
 import { hasLeader, isAlive, partitionOf, type State } from "../state.ts";
 
@@ -35,18 +34,15 @@ export function decideLossDeclarationRequested(
   if (row === null || errorMessage !== null) {
     return decided([], answer({ errorCode: kafkaErrors.INVALID_REQUEST, errorMessage }));
   }
-  const next = revised(row, {
-    ...withDeclaredLoss(row, brokers),
-    damaged: brokers.reduce((damaged, id) => withDamage({ ...row, damaged }, id, INTACT), row.damaged),
-    // A broker that is only partitioned from the controller must stop following.
-    leaderEpoch: nextLeaderEpoch(row),
-  });
-  return decided([{ kind: "partition", row: next }], answer({ errorCode: kafkaErrors.NONE, errorMessage }));
+  const damaged = brokers.reduce((left, id) => withDamage({ ...row, damaged: left }, id, INTACT), row.damaged);
+  const draft = { ...withDeclaredLoss(row, brokers), damaged };
+  // A broker that is only partitioned from the controller must stop following.
+  const changes = rowChanges(state, row, { draft, startsLeaderEpoch: true });
+  return decided(changes, answer({ errorCode: kafkaErrors.NONE, errorMessage }));
 }
 
 /** The replica starts again with an empty log. A new leader epoch invalidates what its old copy has acknowledged. */
-export function decideLostCopySetAside(row: PartitionRow, broker: BrokerId): Decision {
+export function decideLostCopySetAside(state: State, row: PartitionRow, broker: BrokerId): Decision {
   if (!isDeclaredLost(row, broker)) return decided([]);
-  const next = revised(row, { ...withCopySetAside(row, broker), leaderEpoch: nextLeaderEpoch(row) });
-  return decided([{ kind: "partition", row: next }]);
+  return decided(rowChanges(state, row, { draft: withCopySetAside(row, broker), startsLeaderEpoch: true }));
 }

@@ -2,7 +2,7 @@ import { isRemoved } from "#contract/replica-standing.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { settledLoss } from "../lossy-epoch.ts";
-import { revised } from "../standing/revision.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { withoutRemovedCopies } from "../standing/transitions.ts";
 import { partitionOf, type State } from "../state.ts";
 import { decideLostCopySetAside } from "./loss-declaration-requested.ts";
@@ -14,7 +14,7 @@ import { decideLostCopySetAside } from "./loss-declaration-requested.ts";
 export function decideReplicaRemoved(state: State, event: Extract<Event, { kind: "replicaRemoved" }>): Decision {
   const row = partitionOf(state, event.partition);
   if (row === null || row.leaderEpoch !== event.leaderEpoch) return decided([]);
-  if (!isRemoved(row, event.broker)) return decideLostCopySetAside(row, event.broker);
+  if (!isRemoved(row, event.broker)) return decideLostCopySetAside(state, row, event.broker);
   const deleted = withoutRemovedCopies(row, [event.broker]);
-  return decided([{ kind: "partition", row: revised(row, { ...deleted, ...settledLoss(deleted) }) }]);
+  return decided(rowChanges(state, row, { draft: { ...deleted, ...settledLoss(deleted) } }));
 }
