@@ -1,8 +1,7 @@
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { settleMembership } from "../standing/elr.ts";
-import { revised } from "../standing/revision.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { partitionsWhere, type State } from "../state.ts";
 
 /**
@@ -15,7 +14,7 @@ export function decideShutdownPrepared(state: State, event: Extract<Event, { kin
   for (const { row } of partitionsWhere(state, ({ leader, isr }) => leader !== broker && isr.includes(broker))) {
     const isr = row.isr.filter((member) => member !== broker);
     if (isr.length === 0) continue;
-    changes.push({ kind: "partition", row: revised(row, settleMembership(row, { isr })) });
+    changes.push(...rowChanges(state, row, { membership: { isr } }));
   }
   return decided(changes);
 }
