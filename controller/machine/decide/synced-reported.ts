@@ -1,6 +1,6 @@
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { revised } from "../standing/revision.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { partitionOf, type State, topicConfigOf } from "../state.ts";
 
 /**
@@ -14,6 +14,5 @@ export function decideSyncedReported(state: State, event: Extract<Event, { kind:
   if (row.leader !== event.broker || row.leaderEpoch !== event.leaderEpoch) return decided([]);
   if (event.synced && row.partitionEpoch !== event.partitionEpoch) return decided([]);
   if (event.synced && topicConfigOf(state, topic).flushMessages !== 1) return decided([]);
-  const next = revised(row, { synced: event.synced });
-  return decided(next === row ? [] : [{ kind: "partition", row: next }]);
+  return decided(rowChanges(state, row, { draft: { ...row, synced: event.synced } }));
 }
