@@ -1,7 +1,6 @@
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { completed } from "../reassignment.ts";
-import { revised } from "../standing/revision.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { partitionOf, type State } from "../state.ts";
 
 /**
@@ -11,6 +10,5 @@ import { partitionOf, type State } from "../state.ts";
 export function decideTargetSynced(state: State, event: Extract<Event, { kind: "targetSynced" }>): Decision {
   const row = partitionOf(state, event.partition);
   if (row?.partitionEpoch !== event.partitionEpoch) return decided([]);
-  const next = revised(row, completed(row, row, { state, isTargetSynced: true }));
-  return decided(next === row ? [] : [{ kind: "partition", row: next }]);
+  return decided(rowChanges(state, row, { removal: "targetSynced" }));
 }
