@@ -8,7 +8,7 @@ import { emptyStart, importObstacle } from "../backup/pending-restore.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { revised } from "../standing/revision.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { withOutdatedElr } from "../standing/transitions.ts";
 import { partitionOf, type State } from "../state.ts";
 
@@ -40,17 +40,15 @@ function afterConflict(state: State, nowMs: number): Change[] {
 }
 
 function afterLoad(state: State, broker: BrokerId, { partitions }: RestoreLoaded): Change[] {
-  const changes = new Map<string, Change>();
+  const changes = new Map<string, Change[]>();
   for (const loaded of partitions) {
     const row = partitionOf(state, loaded);
     if (row?.awaitsRestore !== true || row.leader !== broker || row.leaderEpoch !== loaded.leaderEpoch) continue;
     // Only the ISR is known to have the loaded records, so no other replica stays eligible.
-    changes.set(partitionKey(row), {
-      kind: "partition",
-      row: revised(row, { ...withOutdatedElr(row), awaitsRestore: undefined }),
-    });
+    const draft = { ...withOutdatedElr(row), awaitsRestore: undefined };
+    changes.set(partitionKey(row), rowChanges(state, row, { draft }));
   }
-  return [...changes.values()];
+  return [...changes.values()].flat();
 }
 
 function afterUnpin({ clusterId, restore, backup }: State, name: string): Change[] {
