@@ -4,7 +4,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { revised } from "../standing/revision.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { withoutRemovedCopies } from "../standing/transitions.ts";
 import { partitionsWhere, type State } from "../state.ts";
 
@@ -24,7 +24,7 @@ export function decideBrokerRemovalRequested(
     isRemoved(row, broker) || row.substitutes?.some(({ replaces }) => replaces === broker) === true;
   for (const { row } of partitionsWhere(state, listsBroker)) {
     const substitutes = row.substitutes?.filter(({ replaces }) => replaces !== broker);
-    changes.push({ kind: "partition", row: revised(row, { ...withoutRemovedCopies(row, [broker]), substitutes }) });
+    changes.push(...rowChanges(state, row, { draft: { ...withoutRemovedCopies(row, [broker]), substitutes } }));
   }
   for (const row of state.deletions.values()) {
     if (!row.waitingFor.includes(broker)) continue;
