@@ -1,7 +1,7 @@
 import type { AdminRequest } from "#contract/admin-calls.ts";
 import { LEADER_RATE_KEY } from "#contract/throttles.ts";
 import type { Change } from "./changes.ts";
-import { revised } from "./standing/revision.ts";
+import { rowChanges } from "./next-row/next-row.ts";
 import { partitionsWhere, type State } from "./state.ts";
 
 type Resource = Extract<AdminRequest, { kind: "alterConfigs" }>["resources"][number];
@@ -18,7 +18,6 @@ export const unsetsThrottle = ({ kind, name, changes, keepsMoveThrottles }: Reso
 
 /** Ends the throttles of all running reassignments. */
 export const withoutMoveThrottles = (state: State): Change[] =>
-  partitionsWhere(state, (row) => row.moveThrottle !== undefined).map(({ row }) => ({
-    kind: "partition",
-    row: revised(row, { moveThrottle: undefined }),
-  }));
+  partitionsWhere(state, (row) => row.moveThrottle !== undefined).flatMap(({ row }) =>
+    rowChanges(state, row, { draft: { ...row, moveThrottle: undefined } }),
+  );

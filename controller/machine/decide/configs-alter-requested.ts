@@ -13,8 +13,8 @@ import type { Decision } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { minIsrOf, minIsrSettingOf, withMinIsr } from "../min-isr.ts";
 import { unsetsThrottle, withoutMoveThrottles } from "../move-throttles.ts";
+import { rowChanges } from "../next-row/next-row.ts";
 import { plaintextProblem } from "../plaintext.ts";
-import { revised } from "../standing/revision.ts";
 import { type State, topicByName, topicConfigOf, topicLayers } from "../state.ts";
 import { withoutStoreChecks } from "../tiering/store-check.ts";
 import { isTiered } from "../tiering/store-location.ts";
@@ -141,7 +141,7 @@ function loosenedRows(topics: readonly TopicRow[], { before, after }: { before: 
       topicConfigOf(before, old).flushMessages === 1 && topicConfigOf(after, topic).flushMessages !== 1;
     if (!isLoosened) continue;
     for (const row of rows) {
-      if (row.synced) changes.push({ kind: "partition", row: revised(row, { synced: false }) });
+      if (row.synced) changes.push(...rowChanges(before, row, { draft: { ...row, synced: false } }));
     }
   }
   return changes;
@@ -155,7 +155,7 @@ function minIsrRows(topics: readonly TopicRow[], { before, after }: { before: St
     const wasDefault = minIsrSettingOf(before, before.topics.get(topic.topicId)!).isDefault;
     for (const row of after.partitions.get(topic.topicId) ?? []) {
       const minIsr = minIsrOf(setting, wasDefault ? row : { ...row, minIsr: undefined });
-      if (minIsr !== row.minIsr) changes.push({ kind: "partition", row: revised(row, withMinIsr(row, minIsr)) });
+      if (minIsr !== row.minIsr) changes.push(...rowChanges(after, row, { draft: withMinIsr(row, minIsr) }));
     }
   }
   return changes;
