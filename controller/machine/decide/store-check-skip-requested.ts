@@ -23,5 +23,6 @@ export function decideStoreCheckSkipRequested(
   const rows = asked.filter((row) => row.awaitsStore === true && hasLeader(row));
   if (rows.length === 0) return respond(kafkaErrors.INVALID_REQUEST, "No leader waits for the object store.", []);
   const partitions = rows.map(({ partition }) => partition);
-  return respond(kafkaErrors.NONE, null, partitions, request.validateOnly ? [] : rows.map(withoutStoreCheck));
+  const changes = request.validateOnly ? [] : rows.flatMap((row) => withoutStoreCheck(state, row));
+  return respond(kafkaErrors.NONE, null, partitions, changes);
 }

@@ -14,7 +14,7 @@ export function decideTieringReported(state: State, event: Extract<Event, { kind
   switch (report.type) {
     case "storeChecked": {
       const row = rowLedBy(state, broker, report);
-      return decided(row?.awaitsStore === true ? [withStoreChecked(row)] : []);
+      return decided(row?.awaitsStore === true ? withStoreChecked(state, row) : []);
     }
     case "storeConflict":
       return decided(afterConflict(state, broker, report));
