@@ -6,7 +6,8 @@ import type { Substitute } from "#contract/healing.ts";
 import { isSameList } from "#contract/packed-partitions.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { clusterGuard, partitionGuard } from "./healing-guards.ts";
-import { isReassigning, retargeted, targetOf } from "./reassignment.ts";
+import { isReassigning, targetOf } from "./reassignment.ts";
+import { retargeted } from "./retargeting.ts";
 import { hasLeader, isAlive, isAvailable, isDemoted, partitionOf, replacementOf, type State } from "./state.ts";
 
 /** An automatic move. It was planned outside the decision queue, so the state may have changed since. */

@@ -10,7 +10,8 @@ import type { Change } from "./changes.ts";
 import { CopyLedger, type KnownSizes, type SpaceShortage } from "./copy-ledger.ts";
 import { inPlace, isDraining, isReplacing, moveOf, type PlannedMove } from "./planned-moves.ts";
 import { type ModelOptions, modelOf, type RowPartition, topicModelOf } from "./planner-model.ts";
-import { isReassigning, retargeted, targetOf } from "./reassignment.ts";
+import { isReassigning, targetOf } from "./reassignment.ts";
+import { retargeted } from "./retargeting.ts";
 import { allPartitions, hasLeader, isAlive, partitionsWhere, type State } from "./state.ts";
 
 interface Partition {

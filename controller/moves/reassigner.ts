@@ -9,7 +9,8 @@ import type { Change } from "../machine/changes.ts";
 import type { EventResult, Move } from "../machine/decision.ts";
 import type { Event } from "../machine/events.ts";
 import { canTakeOver } from "../machine/leader-moves.ts";
-import { completed, isReassigning, mustHandOver, originalOf, targetOf } from "../machine/reassignment.ts";
+import { isRemovalDue } from "../machine/next-row/removal.ts";
+import { isReassigning, mustHandOver, originalOf, targetOf } from "../machine/reassignment.ts";
 import { partitionsWhere, partitionOf, type State, topicByName } from "../machine/state.ts";
 import type { HandOvers } from "./hand-overs.ts";
 import { RestingPartitions } from "./resting-partitions.ts";
@@ -162,7 +163,7 @@ export class Reassigner {
     this.#forgetDeleted();
     const rows = this.rows();
     // An election can leave only the removal of replicas to do.
-    if (rows.some((row) => state.topics.has(row.topicId) && completed(row, row, { state }).removing !== row.removing)) {
+    if (rows.some((row) => state.topics.has(row.topicId) && isRemovalDue(state, row))) {
       this.#links.submit({ kind: "circumstancesChanged" }, () => {});
     }
     const moves = rows

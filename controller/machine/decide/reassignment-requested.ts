@@ -8,7 +8,8 @@ import type { Change } from "../changes.ts";
 import { CopyLedger } from "../copy-ledger.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { isReassigning, originalOf, retargeted, targetOf } from "../reassignment.ts";
+import { isReassigning, originalOf, targetOf } from "../reassignment.ts";
+import { retargeted } from "../retargeting.ts";
 import { partitionByName, type State } from "../state.ts";
 import { drainConflict, unassignableBroker } from "../staying-brokers.ts";
 

@@ -31,3 +31,9 @@ export function withoutSpareReplicas(
   if (needsSync && canSync(state, next.replicas)) return { ...next, awaitsSync: true };
   return next.awaitsSync === undefined ? next : { ...next, awaitsSync: undefined };
 }
+
+/** Whether a review of the row would remove a replica or complete its reassignment. */
+export function isRemovalDue(state: State, row: PartitionRow): boolean {
+  const next = withoutSpareReplicas(state, row, { isTargetSynced: false });
+  return next.removing.length < row.removing.length || next.adding.length < row.adding.length;
+}

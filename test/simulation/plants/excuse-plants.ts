@@ -28,7 +28,7 @@ export const excuseBugs: readonly InjectedBug[] = [
   },
   {
     name: "healing-forgets-lossy-epoch",
-    replaces: "controller/machine/reassignment.ts",
+    replaces: "controller/machine/next-row/removal.ts",
     story: "healing clears the lossy epoch, so the replaced broker deletes the last copy of lost records",
     needs: ["healing", "outages", "last-copy"],
   },
