@@ -1,9 +1,10 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { type BrokerId, leaderEpoch, NO_BROKER, partitionEpoch, partitionIndex } from "#base/ids.ts";
-import { compactRow } from "#contract/packed-partitions.ts";
-import type { PartitionRow, TopicRow } from "#contract/rows.ts";
+import { type BrokerId, partitionIndex } from "#base/ids.ts";
+import type { TopicRow } from "#contract/rows.ts";
+import type { Change } from "./changes.ts";
 import { minIsrOf, minIsrSettingOf } from "./min-isr.ts";
-import { hasLeader, isAlive, isAvailable, type State } from "./state.ts";
+import { firstRow } from "./next-row/first-row.ts";
+import type { State } from "./state.ts";
 import { unassignableBroker } from "./staying-brokers.ts";
 
 /** Every broker holds the rows of all partitions, and the controller has to read them all when it takes over. */
@@ -19,37 +20,19 @@ export function roomProblem(state: State, added: number): { errorCode: number; e
   return { errorCode: kafkaErrors.POLICY_VIOLATION, errorMessage };
 }
 
-/**
- * The first row of a partition. Nothing is committed yet, so every replica that is alive is in sync. If none is, all
- * are eligible, and the first one that comes back leads.
- */
+/** The change that creates a partition of `topic`. */
 export function newPartition(
   state: State,
   topic: TopicRow,
-  place: { partition: number; replicas: readonly BrokerId[] },
-): PartitionRow {
-  const { replicas } = place;
-  const isr = replicas.filter((broker) => isAlive(state, broker));
-  const leader = isr.find((broker) => isAvailable(state, broker)) ?? isr[0] ?? NO_BROKER;
+  place: { partition: number; replicas: readonly BrokerId[]; sourceEpochMax?: number },
+): Change {
+  const { topicId } = topic;
+  const { replicas, sourceEpochMax } = place;
   // A partition that is added to a topic gets the min ISR of the existing partitions.
-  const minIsr = state.partitions.get(topic.topicId)?.[0]?.minIsr;
-  const row: PartitionRow = {
-    topicId: topic.topicId,
-    partition: partitionIndex(place.partition),
-    replicas,
-    adding: [],
-    removing: [],
-    removed: [],
-    leader,
-    leaderEpoch: leaderEpoch(0),
-    partitionEpoch: partitionEpoch(0),
-    isr,
-    elr: [],
-    lost: [],
-    minIsr: minIsrOf(minIsrSettingOf(state, topic), { replicas, adding: [], removing: [], minIsr }),
-    synced: false,
-  };
-  return compactRow(hasLeader(row) ? row : { ...row, elr: replicas });
+  const existing = state.partitions.get(topicId)?.[0]?.minIsr;
+  const minIsr = minIsrOf(minIsrSettingOf(state, topic), { replicas, adding: [], removing: [], minIsr: existing });
+  const partition = partitionIndex(place.partition);
+  return { kind: "partition", row: firstRow(state, { topicId, partition, replicas, minIsr, sourceEpochMax }) };
 }
 
 /** null, or what is wrong with placing partitions by hand. Every list names registered brokers, each once. */

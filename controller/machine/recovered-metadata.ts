@@ -1,4 +1,4 @@
-import { brokerEpoch, type ControllerEpoch, leaderEpoch, NO_BROKER, partitionEpoch } from "#base/ids.ts";
+import { brokerEpoch, type ControllerEpoch } from "#base/ids.ts";
 import { RECOVERY_EPOCHS_AHEAD } from "#contract/damage.ts";
 import type { GroupConfigRow } from "#contract/group-settings.ts";
 import type { QuotaRow } from "#contract/quotas.ts";
@@ -8,6 +8,7 @@ import type { BrokerRow, MetadataRows, PartitionRow } from "#contract/rows.ts";
 import type { SecurityRows } from "#contract/security.ts";
 import type { Change } from "./changes.ts";
 import type { History } from "./history.ts";
+import { withRecoveredEpochs } from "./next-row/epochs.ts";
 import { withUnknownStandings } from "./standing/transitions.ts";
 import { allPartitions, type BrokerRecord, type State, UNKNOWN_STORAGE } from "./state.ts";
 
@@ -93,13 +94,8 @@ function recoveredUsers(state: State, kept: SecurityRows | undefined): Change[] 
   return users.length === 0 ? [] : [{ kind: "security", rows: { decoyKey: state.security.decoyKey, users, acls: [] } }];
 }
 
-const recoveredRow = (row: PartitionRow): PartitionRow => ({
-  ...withUnknownStandings(row),
-  leader: NO_BROKER,
-  leaderEpoch: leaderEpoch(row.leaderEpoch + RECOVERY_EPOCHS_AHEAD),
-  partitionEpoch: partitionEpoch(row.partitionEpoch + RECOVERY_EPOCHS_AHEAD),
-  synced: false,
-});
+const recoveredRow = (row: PartitionRow): PartitionRow =>
+  withRecoveredEpochs({ ...withUnknownStandings(row), synced: false });
 
 /** Removes what the store has and the newest metadata lacks. No broker is told, so no data is deleted. */
 function forgotten(state: State, kept: MetadataRows): Change[] {

@@ -1,4 +1,3 @@
-import { leaderEpoch } from "#base/ids.ts";
 import type { BackedUpTopic } from "#contract/backup-metadata.ts";
 import type { TopicRestore } from "#contract/backup.ts";
 import { isInternalTopic, OFFSETS_TOPIC } from "#contract/internal-topics.ts";
@@ -11,10 +10,6 @@ import { place } from "../placement.ts";
 import type { State } from "../state.ts";
 import { withRestoredTiering } from "../tiering/generations.ts";
 import { storeOffer } from "../tiering/store-location.ts";
-
-/** The source may still elect leaders, and a client ignores metadata with a lower epoch than one that it has seen. */
-const LEADER_EPOCHS_AHEAD = 1_000_000;
-const LEADER_EPOCH_MAX = 2 ** 31 - 1;
 
 /** Null, or why a restore point with this leader epoch leaves no room for later ones. */
 export const leaderEpochProblem = (leaderEpochMax: number): string | null =>
@@ -48,11 +43,10 @@ export function restoredTopic(
     : (roomProblem(state, partitionCount) ?? new PartitionMemory().admit(state, 1, assign));
   if ("errorCode" in placed) return placed;
   const topic = topicRowOf(state, wanted, replicationFactor);
-  const epoch = leaderEpoch(wanted.leaderEpochMax + LEADER_EPOCHS_AHEAD);
-  const partitions = placed.map((replicas, partition): Change => {
-    const row = newPartition(state, topic, { partition, replicas });
-    return { kind: "partition", row: { ...row, leaderEpoch: epoch, awaitsRestore: true } };
-  });
+  const sourceEpochMax = wanted.leaderEpochMax;
+  const partitions = placed.map((replicas, partition) =>
+    newPartition(state, topic, { partition, replicas, sourceEpochMax }),
+  );
   return [...partitions, { kind: "topic", row: topic }];
 }
 

@@ -76,7 +76,7 @@ export function grow(
   if ("errorCode" in placed) return placed;
   const changes = placed.map((replicas, index): Change => {
     const partition = topic.partitionCount + index;
-    return { kind: "partition", row: newPartition(state, topic, { partition, replicas }) };
+    return newPartition(state, topic, { partition, replicas });
   });
   changes.push({ kind: "topic", row: { ...topic, partitionCount: asked.totalCount } });
   return changes;

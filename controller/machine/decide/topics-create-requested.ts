@@ -137,9 +137,7 @@ export function create(
   const conflict = isCoordinatorTopic(topic.name) ? null : drainConflict(draft, placed[0]!.length);
   if (conflict !== null) return { errorCode: kafkaErrors.INVALID_REPLICATION_FACTOR, errorMessage: conflict };
   const row: TopicRow = { ...unplaced, partitionCount: placed.length };
-  const changes = placed.map((replicas, partition): Change => {
-    return { kind: "partition", row: newPartition(draft, row, { partition, replicas }) };
-  });
+  const changes = placed.map((replicas, partition) => newPartition(draft, row, { partition, replicas }));
   // Last, so that a creation that is cut off leaves rows which count for nothing.
   changes.push({ kind: "topic", row });
   const answer: Answered = {
