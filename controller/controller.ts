@@ -21,6 +21,7 @@ import type { Address, ByteStream, ExchangeServer } from "#ports/network.ts";
 import { answerAdmin } from "./admin-requests.ts";
 import { Committer } from "./commits/committer.ts";
 import { DecisionQueue } from "./commits/decision-queue.ts";
+import { RejectedElections } from "./commits/rejected-elections.ts";
 import { type Components, createComponents } from "./components.ts";
 import type { ControllerPorts } from "./controller-ports.ts";
 import { rowsOf } from "./machine/apply.ts";
@@ -33,6 +34,7 @@ import {
   clusterConfigOf,
   EMPTY_STORED_STATE,
   FIRST_VERSION,
+  type RejectedElection,
   type State,
   stateOf,
 } from "./machine/state.ts";
@@ -79,6 +81,8 @@ export interface ControllerOptions {
    * only after this time. Default: 0.
    */
   readonly clientDnsCacheMs?: number | undefined;
+  /** For tests: a leader that was chosen without grounds ends the controller. Default: only its partition is offline. */
+  readonly isRejectedElectionFatal?: boolean;
   readonly onEnd: (end: ControllerEnd) => void;
   /**
    * Called after each commit with its rows, with empty rows when only the status has changed, and with null when the
@@ -120,6 +124,7 @@ export class Controller {
   readonly #committer: Committer;
   readonly #takeover: Takeover;
   readonly #announcer: Announcer;
+  readonly #rejectedElections: RejectedElections;
   #active: Active | null = null;
   #isEnded = false;
   #claimDueAtMs = Number.NEGATIVE_INFINITY;
@@ -141,6 +146,7 @@ export class Controller {
     const incarnation = ports.random.id();
     this.#committer = new Committer(ports, { writer: incarnation });
     this.#announcer = new Announcer(ports);
+    this.#rejectedElections = new RejectedElections(ports.logger);
     this.#takeover = new Takeover(ports, {
       committer: this.#committer,
       clusterId: options.clusterId,
@@ -224,6 +230,7 @@ export class Controller {
       reason: this.#reason(),
       problem: this.#blockedBy,
       uncleanElections: this.#uncleanElections,
+      rejectedElections: this.#rejectedElections.count,
       reassignments: () => this.#active?.reassigner.list(null) ?? [],
       throttles: () => this.#active?.reassigner.throttles() ?? [],
       mirrorReports: this.#active?.mirrorReports,
@@ -336,13 +343,15 @@ export class Controller {
 
   #activate({ state, changes: index }: TakenOver): void {
     const { clock } = this.#ports;
-    const queue = new DecisionQueue(this.#committer, {
+    const onRejected = (rejection: RejectedElection): void => this.#rejectedElections.onRejected(rejection, queue);
+    const queue: DecisionQueue = new DecisionQueue(this.#committer, {
       clock,
       state,
       handlers: {
         onCommitted: (changes, commit) => this.#onCommitted(changes, commit),
         onDeposed: () => this.#fall({ kind: "deposed" }),
         onFatal: (error) => this.#fall({ kind: "failed", error }),
+        onElectionRejected: this.#options.isRejectedElectionFatal === true ? undefined : onRejected,
       },
     });
     const components = createComponents(this.#ports, {

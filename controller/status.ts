@@ -17,6 +17,7 @@ import type { StallMonitor } from "./moves/stall-monitor.ts";
 
 /** What a running controller knows besides its state. */
 export interface Runtime extends Pick<ControllerStanding, "condition" | "reason" | "problem" | "uncleanElections"> {
+  readonly rejectedElections?: number;
   readonly reassignments: () => readonly Reassignment[];
   readonly throttles?: () => readonly ThrottleStatus[];
   readonly stallMonitor?: Pick<StallMonitor, "stalls" | "stallsOf"> | undefined;
@@ -50,6 +51,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     ...(at.lacksOauthKeys(record.id) ? { lacksOauthKeys: true as const } : {}),
     ...mirrorLagField(at.mirrorLag?.(record.id)),
   }));
+  const { rejectedElections = 0 } = at;
   const throttles = at.throttles?.() ?? [];
   const stalledMoves = at.stallMonitor?.stalls ?? [];
   const suspects = at.suspects ?? [];
@@ -64,6 +66,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     problem: at.problem,
     version: state.version,
     uncleanElections: at.uncleanElections,
+    ...(rejectedElections > 0 && { rejectedElections }),
     brokers: brokers.sort((a, b) => a.id - b.id),
     brokerConfigs: [...state.brokerConfigs].map(([broker, config]) => ({ broker, config })),
     ...(throttles.length === 0 ? {} : { throttles }),

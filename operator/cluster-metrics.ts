@@ -83,6 +83,11 @@ export function addControllerMetrics(metrics: Metrics, clusters: () => Iterable<
     "Unclean leader elections since this controller became active.",
     each(({ uncleanElections }) => uncleanElections),
   );
+  metrics.countersOf(
+    "tidemark_controller_rejected_elections_total",
+    "Leaders that the controller chose and then rejected as not entitled to lead, since it became active. Each is a bug.",
+    each(({ rejectedElections = 0 }) => rejectedElections),
+  );
   addLossGauge(metrics, clusters);
   const overviews = () => Array.from(clusters(), (one) => ({ labels: labelsOf(one), overview: one.lastOverview }));
   addMoveMetrics(metrics, overviews);

@@ -7,6 +7,7 @@ import { circleBreaks } from "./tidy/circles.ts";
 import { downloadBreaks } from "./tidy/downloads.ts";
 import * as references from "./tidy/references.ts";
 import { isPure } from "./tidy/layers.ts";
+import { rowOwnerBreaks } from "./tidy/row-owners.ts";
 import { importsOf, type SourceFile, stripped } from "./tidy/source.ts";
 import { wordingBreaks } from "./tidy/wording.ts";
 
@@ -49,6 +50,7 @@ describe("the repository", () => {
   test("compares no secret byte by byte", () => expect(checks.secretBreaks(sources)).toEqual([]));
   test("derives a replica's state in one place", () => expect(checks.rowFlagBreaks(sources)).toEqual([]));
   test("derives a replica's standing in one place", () => expect(brokerListBreaks(sources)).toEqual([]));
+  test("sets leaders and epochs in one place", () => expect(rowOwnerBreaks(sources)).toEqual([]));
   test("has nothing unfinished in it", () => expect(checks.unfinishedBreaks(files)).toEqual([]));
   test("has files of one idea and lines that fit", () => expect(checks.sizeBreaks(sources)).toEqual([]));
   test("has no circles of imports", () => expect(circleBreaks(sources)).toEqual([]));
@@ -97,6 +99,15 @@ describe("the checks find injected violations", () => {
   ])("a list of brokers that is read in place of a standing: %s", (code) => {
     const found = (name: string) => brokerListBreaks(file(name, `${code} // row.lost\nf({ lost }, row.elr);`)).length;
     expect(["cli/x.ts", "controller/machine/standing/x.ts", "cli/x.test.ts"].map(found)).toEqual([1, 0, 0]);
+  });
+
+  test.each([
+    "next = { ...row, leader: target };",
+    "next = { ...withCompared(row, equal), synced, leaderEpoch };",
+    "next = partitionEpoch(row.partitionEpoch + 1);",
+  ])("a leader or an epoch that is set outside its file: %s", (code) => {
+    const found = (name: string) => rowOwnerBreaks(file(`controller/machine/${name}`, `${code}\n`)).length;
+    expect(["decide/x.ts", "next-row/waits.ts", "next-row/epochs.ts", "x.test.ts"].map(found)).toEqual([1, 1, 0, 0]);
   });
 
   test("real time or a socket in the client or the mirror", () => {

@@ -52,6 +52,8 @@ export interface ControllerStanding extends BackupStatuses {
   readonly version: MetadataVersion;
   /** Elections since this controller took over after which acknowledged records may be gone. */
   readonly uncleanElections: number;
+  /** Leaders that were chosen without grounds since this controller took over. Absent: none. */
+  readonly rejectedElections?: number;
   readonly brokers: readonly RegisteredBroker[];
   /** Settings of running brokers: "" = of all. */
   readonly brokerConfigs: readonly BrokerConfigRow[];

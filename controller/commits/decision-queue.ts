@@ -11,7 +11,7 @@ import { decide } from "../machine/decide.ts";
 import { type EventResult, NO_RESULT } from "../machine/decision.ts";
 import type { Event } from "../machine/events.ts";
 import { checkInvariants } from "../machine/invariants.ts";
-import type { State } from "../machine/state.ts";
+import type { RejectedElection, State } from "../machine/state.ts";
 import type { Step } from "../machine/step.ts";
 import { hasObjectStore } from "../machine/tiering/store-location.ts";
 import type { Committer } from "./committer.ts";
@@ -35,6 +35,8 @@ export interface QueueHandlers {
   onDeposed(): void;
   /** The store failed permanently, or an invariant was violated: the process must exit. */
   onFatal(error: unknown): void;
+  /** Called once the decision is committed or given up. If absent, a rejected election is fatal. */
+  readonly onElectionRejected?: ((rejection: RejectedElection) => void) | undefined;
 }
 
 /** Maximum number of events in one write. */
@@ -209,7 +211,9 @@ export class DecisionQueue {
   async #run(): Promise<void> {
     try {
       while (this.#tasks.length > 0) {
-        await this.#step();
+        const rejections: RejectedElection[] = [];
+        await this.#step(rejections);
+        for (const rejection of rejections) this.#handlers.onElectionRejected?.(rejection);
         if (this.#tasks.length > 0) await nextTurn(this.#clock);
       }
     } catch (error) {
@@ -221,8 +225,10 @@ export class DecisionQueue {
   }
 
   /** Decides the next event, together with those after it that fit into the same write. */
-  async #step(): Promise<void> {
-    const draft = draftOf(this.#state);
+  async #step(rejections: RejectedElection[]): Promise<void> {
+    const collect = (rejection: RejectedElection): void => void rejections.push(rejection);
+    const onElectionRejected = this.#handlers.onElectionRejected === undefined ? undefined : collect;
+    const draft = { ...draftOf(this.#state), onElectionRejected };
     const changes: Change[] = [];
     const steps: Step[] = [];
     const answered: Answered[] = [];

@@ -52,14 +52,9 @@ import { decideUsersAlterRequested } from "./decide/users-alter-requested.ts";
 import type { Decision } from "./decision.ts";
 import type { Event } from "./events.ts";
 import type { State } from "./state.ts";
-import { withSyncWaits } from "./sync-waits.ts";
-import { withStoreChecks } from "./tiering/store-check.ts";
 
 /** Every decision of the controller. An event goes in; the changes to commit, and an answer, come out. */
-export const decide = (state: State, event: Event): Decision =>
-  withSyncWaits(state, withStoreChecks(state, decideEvent(state, event)));
-
-function decideEvent(state: State, event: Event): Decision {
+export function decide(state: State, event: Event): Decision {
   switch (event.kind) {
     case "brokerRegistered":
       return decideBrokerRegistered(state, event);

@@ -6,7 +6,7 @@ import { lossResultOf, pendingCheckOf, possibleLoss } from "#contract/loss-check
 import { packedPartitions, packPartitions, unpackPartitions } from "#contract/packed-partitions.ts";
 import { electionCountsOf } from "../machine/election-counts.ts";
 import { checkAfterReport, checkAfterTakeover } from "../machine/log-comparison/loss-check.ts";
-import { revised } from "../machine/standing/revision.ts";
+import { withCurrentStandings } from "../machine/standing/revision.ts";
 import { FakeBroker, TestCluster } from "../testing/cluster.ts";
 
 const ELECTED = { lastEpoch: 0, logEnd: 10, highWatermark: 8 };
@@ -131,7 +131,7 @@ test("a replica that had lost its page cache before the election proves nothing"
 
 test("a loss stays possible if a reassignment replaces the awaited replica", async () => {
   const cluster = await awaitingOne();
-  const row = revised(cluster.row(), { replicas: [1, 3].map(brokerId) });
+  const row = withCurrentStandings(cluster.row(), { ...cluster.row(), replicas: [1, 3].map(brokerId) });
   expect(lossResultOf(row)).toBe("possible");
 });
 
@@ -154,7 +154,7 @@ test("the result `none` survives failovers, but not a controller that does not m
 
 test("a loss that is found after the result `none` raises the alert again", async () => {
   const cluster = await afterNoLoss();
-  const row = revised(cluster.row(), { lossCheck: possibleLoss(cluster.row().lossyEpoch!) });
+  const row = { ...cluster.row(), lossCheck: possibleLoss(cluster.row().lossyEpoch!) };
   expect(electionCountsOf(cluster.metadata.state, [{ kind: "partition", row }]).unclean).toHaveLength(1);
 });
 

@@ -190,6 +190,7 @@ export class TestCluster {
         clusterId: "c1",
         address: () => ({ host: "controller", port: 1 }),
         config: {},
+        isRejectedElectionFatal: true,
         onEnd: (end) => this.ends.push(end),
         ...this.#options,
       },

@@ -49,7 +49,10 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   "forced-election-is-clean": {
     file: "controller/machine/log-comparison/election.ts",
-    edit: ["lossyEpoch: leaderEpoch, isr", "isr"],
+    edit: [
+      "const next = isCleanElection(findings)",
+      'const next = wait.reason !== "UncleanShutdown" || isCleanElection(findings)',
+    ],
     search: "deletions",
     violates: "reported",
   },
@@ -121,8 +124,21 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
 };
 
+/** It would stop some plants before the explorer's properties can. */
+const WITHOUT_GROUNDS_CHECK: Edit = {
+  file: "controller/machine/next-row/grounds.ts",
+  edit: ["if (violated === undefined)", "if (true)"],
+};
+
+type Edit = Pick<Plant, "file" | "edit">;
+
 /** To be called before the product is imported. The import fails if the edit no longer applies. */
-export function inject({ file, edit: [original, replacement] }: Plant): void {
+export function inject(plant: Plant): void {
+  editOnImport(plant);
+  editOnImport(WITHOUT_GROUNDS_CHECK);
+}
+
+function editOnImport({ file, edit: [original, replacement] }: Edit): void {
   const target = new URL(`../../${file}`, import.meta.url).href;
   registerHooks({
     load(url, context, nextLoad) {

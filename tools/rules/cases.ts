@@ -64,6 +64,13 @@ export const cases: readonly Case[] = [
     labels: { ...managed, reason: "NoSpareBroker" },
   },
   {
+    alert: "TidemarkElectionRejected",
+    series: { [`tidemark_controller_rejected_elections_total{${controller}}`]: "0x4 1x80" },
+    firesAtMinute: 6,
+    clearAtMinute: 70,
+    labels: managed,
+  },
+  {
     alert: "TidemarkUncleanElection",
     series: { [`tidemark_controller_unclean_elections_total{${controller}}`]: "0x4 1x40" },
     firesAtMinute: 6,

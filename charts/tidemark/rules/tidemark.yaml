@@ -105,6 +105,20 @@ groups:
           summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: acknowledged records may be lost'
           description: 'A replica that may lack acknowledged records became leader.'
           runbook_url: RUNBOOKS/tidemark-unclean-election.md
+      - alert: TidemarkElectionRejected
+        # The counter restarts with the controller, and increase() ignores the first value of a series.
+        expr: |-
+          max by (tidemark_namespace, tidemark_cluster) (
+            tidemark_controller_rejected_elections_total unless tidemark_controller_rejected_elections_total offset 1h
+            or increase(tidemark_controller_rejected_elections_total[1h])
+          ) > 0
+        for: 0s
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: the controller rejected its own choice of a leader'
+          description: 'A bug chose a replica that was not entitled to lead. The replica did not become leader, and its partition may be offline.'
+          runbook_url: RUNBOOKS/tidemark-election-rejected.md
       - alert: TidemarkRecordsSetAside
         expr: |-
           max by (namespace, tidemark_cluster, pod) (tidemark_set_aside_copies) > 0

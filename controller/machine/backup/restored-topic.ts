@@ -4,6 +4,7 @@ import { isInternalTopic, OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { newPartition, roomProblem } from "../new-partitions.ts";
+import { RESTORE_EPOCHS_AHEAD } from "../next-row/epochs.ts";
 import { PartitionMemory } from "../partition-memory.ts";
 import { restorableReplicas } from "./capped-replication.ts";
 import { place } from "../placement.ts";
@@ -11,9 +12,11 @@ import type { State } from "../state.ts";
 import { withRestoredTiering } from "../tiering/generations.ts";
 import { storeOffer } from "../tiering/store-location.ts";
 
+const LEADER_EPOCH_MAX = 2 ** 31 - 1;
+
 /** Null, or why a restore point with this leader epoch leaves no room for later ones. */
 export const leaderEpochProblem = (leaderEpochMax: number): string | null =>
-  leaderEpochMax + 2 * LEADER_EPOCHS_AHEAD > LEADER_EPOCH_MAX ? `leader epoch ${leaderEpochMax} is too high` : null;
+  leaderEpochMax + 2 * RESTORE_EPOCHS_AHEAD > LEADER_EPOCH_MAX ? `leader epoch ${leaderEpochMax} is too high` : null;
 
 export interface TopicToRestore {
   /** With the id, name and ownership that it gets in this cluster. */

@@ -1,5 +1,5 @@
 import { mayLead } from "#contract/replica-standing.ts";
-import { allowsUncleanElection } from "../circumstances.ts";
+import { allowsUncleanElection } from "../unclean-election.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { type Findings, findingsOf } from "../log-comparison/findings.ts";

@@ -6,7 +6,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 /* The only file that sets the epochs of a partition. A pair (leader epoch, offset) must never identify two records. */
 
 /** The source may still elect leaders, and a client ignores metadata with a lower epoch than one that it has seen. */
-const RESTORE_EPOCHS_AHEAD = 1_000_000;
+export const RESTORE_EPOCHS_AHEAD = 1_000_000;
 
 export const nextLeaderEpoch = (row: PartitionRow): LeaderEpoch => leaderEpoch(row.leaderEpoch + 1);
 

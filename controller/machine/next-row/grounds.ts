@@ -4,7 +4,7 @@ import { can, COMPARES_LOGS } from "#contract/abilities.ts";
 import { hasFailed } from "#contract/partition-damage.ts";
 import { isDeclaredLost, isUncompared, lastMembersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { allowsUncleanElection } from "../circumstances.ts";
+import { allowsUncleanElection } from "../unclean-election.ts";
 import { isAlive, partitionOf, type State } from "../state.ts";
 import type { ComparisonElection, Intent } from "./intent.ts";
 import type { Choice, Grounds } from "./leader.ts";
@@ -48,9 +48,9 @@ function requirementsOf(state: State, intent: Intent, { row: after, grounds }: C
     [after.replicas.includes(leader) && after.isr.includes(leader), "it is not in the new ISR"],
     [isAlive(state, leader) && !isFenced, "it is fenced"],
     [!hasLostRecords, "it may have lost records"],
-    [(before === null) === (grounds === "created"), "a partition is created exactly once"],
   ];
-  if (before === null || grounds === "created") return common;
+  if (grounds === "created") return [...common, [before === null, "the partition already exists"]];
+  if (before === null) return [[false, "the partition does not exist"]];
   return [...common, ...REQUIREMENTS[grounds]({ state, intent, before, after, leader })];
 }
 

@@ -10,9 +10,6 @@ export interface Membership {
   readonly lost: readonly BrokerId[];
 }
 
-/** Only the membership, because the argument may be a whole row. */
-export const membershipOf = ({ isr, elr, lost }: Membership): Membership => ({ isr, elr, lost });
-
 export interface IsrChange {
   /** The new in-sync replicas, before the brokers of the two lists below are removed. */
   readonly isr: readonly BrokerId[];

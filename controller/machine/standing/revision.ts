@@ -1,21 +1,10 @@
-import { type BrokerId, NO_BROKER, partitionEpoch } from "#base/ids.ts";
-import { compactRow, NO_BROKERS } from "#contract/packed-partitions.ts";
+import { type BrokerId, NO_BROKER } from "#base/ids.ts";
+import { NO_BROKERS } from "#contract/packed-partitions.ts";
 import { isDeclaredLost, isEligible, isSurplus, isUncompared } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { moveThrottleOf } from "#contract/throttles.ts";
 import { damageOfReplicas } from "../damage.ts";
 import { withCurrentLossCheck } from "../log-comparison/current-loss-check.ts";
-import { isSameRow } from "./row-comparison.ts";
-
-/* Turns a draft into the next row, and ends the standings that no longer apply. */
-
-/** The changed row with its next partition epoch, or the same object when nothing differs. */
-export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "partitionEpoch">>): PartitionRow {
-  const next = withCurrentStandings(row, { ...row, ...changed });
-  if (isSameRow(next, row)) return row;
-  const epoch = partitionEpoch(row.partitionEpoch + 1);
-  return compactRow({ ...next, partitionEpoch: epoch, ...(next.surplus === undefined ? {} : { surplusEpoch: epoch }) });
-}
 
 /** The draft without the standings and optional fields that no longer apply. @param before  the committed row. */
 export function withCurrentStandings(before: PartitionRow, draft: PartitionRow): PartitionRow {

@@ -7,7 +7,7 @@ type ExemptField =
   // They identify the row.
   | "topicId"
   | "partition"
-  // `revised` derives them from the result of the comparison.
+  // `nextRow` derives them from the result of the comparison.
   | "partitionEpoch"
   | "surplusEpoch"
   // It is set only together with `lossyEpoch`, and `lossOf` ignores a stale value.

@@ -5,7 +5,7 @@ import { ELIGIBILITIES, eligibilityOf, PLACEMENTS, placementOf } from "#contract
 import type { PartitionRow } from "#contract/rows.ts";
 import { ids, rowWith } from "../testing/rows.ts";
 import { checkStandings } from "./checks.ts";
-import { revised } from "./revision.ts";
+import { withCurrentStandings } from "./revision.ts";
 import { withoutRemovedCopies, withoutReplicas, withRecalledCopies, withTarget } from "./transitions.ts";
 
 const architecture = readFileSync(new URL("../../../docs/architecture.md", import.meta.url), "utf8");
@@ -33,7 +33,7 @@ test("the copy of a cancelled reassignment is surplus, retained and released bef
   let row = rowWith();
   const placementsAfter = (draft: PartitionRow): string[] => {
     const before = row;
-    row = revised(before, draft);
+    row = withCurrentStandings(before, draft);
     checkStandings({ before, after: row, name: "p" });
     return ids(3, 4).map((broker) => placementOf(row, broker));
   };
@@ -70,5 +70,6 @@ test.each([
 ])('"%s" is asserted of a change, but not of a stored row', (message, stored, change) => {
   const [before, after] = [rowOf(stored), rowOf({ ...stored, ...change })];
   expect(() => checkStandings({ before, after, name: "p" })).toThrow(message);
-  expect(() => checkStandings({ before: after, after: revised(after, { synced: true }), name: "p" })).not.toThrow();
+  const synced = withCurrentStandings(after, { ...after, synced: true });
+  expect(() => checkStandings({ before: after, after: synced, name: "p" })).not.toThrow();
 });

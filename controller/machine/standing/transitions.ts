@@ -7,7 +7,7 @@ import { settleMembership } from "./elr.ts";
 
 /*
  * The transitions of common/contract/replica-standing.ts; elr.ts has those that follow from a change of the ISR. Each
- * returns a draft, which `revised` turns into the next row. `checkStandings` asserts the result before it is committed.
+ * returns a draft, which `nextRow` turns into the next row. `checkStandings` asserts the result before it is committed.
  */
 
 type Brokers = readonly BrokerId[];
@@ -32,10 +32,7 @@ export function withTarget(
   };
 }
 
-/**
- * Replicas become `retained`, and `released` when `awaitsSync` ends. The row needs a new leader epoch even if its
- * leader stays: if a replica is added again while it is still deleting its data, its earlier reports must be ignored.
- */
+/** Replicas become `retained`, and `released` when `awaitsSync` ends. */
 export function withoutReplicas(row: PartitionRow, out: Brokers): PartitionRow {
   if (out.length === 0) return row;
   return {
@@ -132,11 +129,8 @@ export const withCompared = (row: PartitionRow, brokers: Brokers): PartitionRow 
 /** No replica stays uncompared, because a leader of an older version would never report a comparison. */
 export const withComparisonWaived = (row: PartitionRow): PartitionRow => ({ ...row, uncompared: undefined });
 
-/**
- * These replicas become incomplete. While the partition has a leader, only `lost` replicas stay incomplete.
- * @param before  the row whose incomplete replicas are kept, if `row` is already the result of an election.
- */
-export const withIncomplete = (row: PartitionRow, brokers: Brokers, before: PartitionRow = row): PartitionRow => ({
+/** These replicas become incomplete. While the partition has a leader, only `lost` replicas stay incomplete. */
+export const withIncomplete = (row: PartitionRow, brokers: Brokers): PartitionRow => ({
   ...row,
-  incomplete: before.replicas.filter((broker) => brokers.includes(broker) || isIncomplete(before, broker)),
+  incomplete: row.replicas.filter((broker) => brokers.includes(broker) || isIncomplete(row, broker)),
 });

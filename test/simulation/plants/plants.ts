@@ -397,7 +397,7 @@ export const injectedBugs: readonly InjectedBug[] = [
   },
   {
     name: "store-unchecked",
-    replaces: "controller/machine/tiering/store-check.ts",
+    replaces: "controller/machine/next-row/waits.ts",
     story: "a leader from outside the ISR and ELR serves without a look at the manifest",
     needs: "tiering",
   },

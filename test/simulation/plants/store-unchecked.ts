@@ -1,5 +1,6 @@
-import type { withStoreChecks as original } from "../../../controller/machine/tiering/store-check.ts";
+import { withWaits as original } from "../../../controller/machine/next-row/waits.ts";
 
-export * from "../../../controller/machine/tiering/store-check.ts";
-
-export const withStoreChecks: typeof original = (_state, decision) => decision;
+export const withWaits: typeof original = (state, step) => {
+  const { awaitsStore: _, ...row } = original(state, step);
+  return step.after.awaitsStore === true ? { ...row, awaitsStore: true } : row;
+};
