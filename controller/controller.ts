@@ -81,7 +81,7 @@ export interface ControllerOptions {
    * only after this time. Default: 0.
    */
   readonly clientDnsCacheMs?: number | undefined;
-  /** For tests: a leader that was chosen without grounds ends the controller. Default: only its partition is offline. */
+  /** For tests: a leader without grounds ends the controller. Default: only its partition is offline. */
   readonly isRejectedElectionFatal?: boolean;
   readonly onEnd: (end: ControllerEnd) => void;
   /**

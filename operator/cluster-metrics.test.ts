@@ -72,6 +72,7 @@ test("a controller tells of its cluster's brokers and partitions, by the cluster
     `tidemark_controller_pending_topic_deletions{${of}} 1`,
     `tidemark_controller_deletions{${of}} 2`,
     `tidemark_controller_unclean_elections_total{${of}} 1`,
+    `tidemark_controller_rejected_elections_total{${of}} 0`,
     `tidemark_controller_partitions_elected_uncleanly{${of},loss="pending"} 0`,
     `tidemark_controller_partitions_elected_uncleanly{${of},loss="possible"} 0`,
     `tidemark_controller_partitions_elected_uncleanly{${of},loss="none"} 1`,

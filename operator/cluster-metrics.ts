@@ -85,7 +85,7 @@ export function addControllerMetrics(metrics: Metrics, clusters: () => Iterable<
   );
   metrics.countersOf(
     "tidemark_controller_rejected_elections_total",
-    "Leaders that the controller chose and then rejected as not entitled to lead, since it became active. Each is a bug.",
+    "Leaders that this controller chose, and rejected as not entitled to lead. Each is a bug.",
     each(({ rejectedElections = 0 }) => rejectedElections),
   );
   addLossGauge(metrics, clusters);

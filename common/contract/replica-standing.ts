@@ -174,6 +174,8 @@ export const copyHolders = (row: PartitionRow): BrokerId[] =>
 export const isSurplus = (row: Pick<PartitionRow, "surplus">, broker: BrokerId): boolean =>
   row.surplus?.includes(broker) === true;
 
+export const hasSurplus = (row: PartitionRow): boolean => row.surplus !== undefined;
+
 /** `retained` or `released`: the broker must delete its copy once the partition can spare it, and confirm that. */
 export const isRemoved = (row: PartitionRow | undefined, broker: BrokerId): boolean =>
   row?.removed.includes(broker) === true;

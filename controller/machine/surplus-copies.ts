@@ -52,8 +52,8 @@ function mayRepairNeedOthers(row: PartitionRow, remainingIsr: readonly BrokerId[
 }
 
 /**
- * Makes the removed brokers of an offline partition replicas again, except absent brokers that were already permitted
- * to delete their copies. A broker that healing has replaced must not delay every later election.
+ * Makes the removed brokers of an offline partition replicas again, except absent brokers that are `released`.
+ * A broker that healing has replaced must not delay every later election.
  */
 export function withRemovedCopies(state: State, row: PartitionRow): PartitionRow {
   const usable = removedBrokersOf(row).filter((id) => !isDeclaredLost(row, id));

@@ -1,7 +1,8 @@
 import type { BrokerId } from "#base/ids.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { type PlannedMove, startedRow } from "../machine/planned-moves.ts";
+import { startedRow } from "../machine/move-start.ts";
+import type { PlannedMove } from "../machine/planned-moves.ts";
 import { hasLeader, isAlive, isDemoted, partitionOf, type State } from "../machine/state.ts";
 
 /** Maximum number of moves that one `take` examines. It limits the size of a commit of moves that need no slot. */

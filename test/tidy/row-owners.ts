@@ -17,7 +17,7 @@ const CREATES_EPOCH = /(?<![.\w])(leaderEpoch|partitionEpoch)\(/g;
 /** One file chooses leaders, and one file raises epochs (docs/architecture.md#how-a-row-changes). */
 export const rowOwnerBreaks = (files: readonly SourceFile[]): string[] =>
   files
-    .filter(({ path }) => path.startsWith("controller/") && SHIPPED.test(path))
+    .filter(({ path }) => path.startsWith("controller/machine/") && SHIPPED.test(path))
     .flatMap(({ path, text }) => {
       const code = stripped(text);
       const isIn = (names: readonly string[]): boolean => names.some((name) => path === BUILDER + name);

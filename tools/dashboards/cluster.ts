@@ -297,6 +297,11 @@ const damage = [
     lines: [{ query: controllerGauge("tidemark_controller_partitions_elected_uncleanly", "loss"), legend: "{{loss}}" }],
   }),
   graph({
+    title: "Rejected elections",
+    description: "Since the controller became active. Each is a bug. Runbook: tidemark-election-rejected.",
+    lines: [{ query: controllerValue("tidemark_controller_rejected_elections_total"), legend: "rejected" }],
+  }),
+  graph({
     title: "Oldest unsynced record",
     description: "Stays below log.unsynced.max.age.ms, unless the disk is too slow for the number of busy partitions.",
     unit: "s",

@@ -2,7 +2,7 @@ import { partitionKey } from "#base/ids.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { startedRow } from "../planned-moves.ts";
+import { startedRow } from "../move-start.ts";
 import type { State } from "../state.ts";
 
 /** Starts the moves that are still valid, at most one for each partition. */

@@ -4,11 +4,12 @@ import { anyLossBefore, lossOf } from "#contract/known-loss.ts";
 import type { LogTail } from "#contract/log-tail.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { apply } from "../apply.ts";
+import { comparisonIntent } from "../decide/log-ends-reported.ts";
+import { nextRow } from "../next-row/next-row.ts";
 import { recoveredChanges } from "../recovered-metadata.ts";
 import { allPartitions } from "../state.ts";
 import { emptied, type Logs, records } from "../testing/logs.ts";
 import { Scenario } from "../testing/scenario.ts";
-import { electBestLog } from "./election.ts";
 import { findingsOf } from "./findings.ts";
 
 const committed = (log: { epoch: number; start?: number; end: number }): LogTail =>
@@ -39,7 +40,9 @@ function recoverAndElect(scenario: Scenario, logs: Logs): PartitionRow {
     const broker = brokerId(Number(id));
     return { ...tail, broker, brokerEpoch: state.brokers.get(broker)!.epoch };
   });
-  return electBestLog(state, findingsOf(state, [...allPartitions(state)][0]!.row, ends));
+  const { row } = [...allPartitions(state)][0]!;
+  const findings = findingsOf(state, row, ends);
+  return nextRow(state, row, comparisonIntent({ findings, reported: ends, waitEndedBy: null }));
 }
 
 test("a longer log wins over an emptied one, and adopts its deletion", () => {

@@ -1,5 +1,6 @@
 import { type BrokerId, FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
 import { anyLossBefore, bothLosses, type KnownLoss, lossOf } from "#contract/known-loss.ts";
+import { committedEpochOf } from "#contract/log-tail.ts";
 import { isLastMember, lastKnownElrOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ReplicaEnd } from "../events.ts";
@@ -41,7 +42,7 @@ function lossAfterElection(row: PartitionRow, best: ReplicaEnd, lossyEpoch: Lead
   if (best.highWatermark === undefined || !isLastIsrKnown(row)) return anyLossBefore(lossyEpoch);
   const { epoch, endOffset } = epochsOf(best)[0]!;
   // Before the first loss, an offset identifies a committed record, so all of them below a log start were deleted.
-  if (epoch < 0 && row.lossyEpoch === undefined) {
+  if (committedEpochOf(best) === null && row.lossyEpoch === undefined) {
     return { lossyEpoch, keptEpoch: row.leaderEpoch, keptEnd: best.logStart ?? FIRST_OFFSET };
   }
   // A log has every committed record before its last committed one, unless an earlier election has lost that record.

@@ -1,6 +1,7 @@
 import { type LeaderEpoch, leaderEpoch, NO_BROKER, type PartitionEpoch, partitionEpoch } from "#base/ids.ts";
 import { RECOVERY_EPOCHS_AHEAD } from "#contract/damage.ts";
 import { compactRow } from "#contract/packed-partitions.ts";
+import { hasSurplus } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 
 /* The only file that sets the epochs of a partition. A pair (leader epoch, offset) must never identify two records. */
@@ -21,7 +22,7 @@ export const needsLeaderEpoch = ({ before, after }: { before: PartitionRow; afte
 export function withNextEpochs(draft: PartitionRow, options: { startsLeaderEpoch: boolean }): PartitionRow {
   const row = options.startsLeaderEpoch ? inNextLeaderEpoch(draft) : draft;
   const epoch = partitionEpoch(row.partitionEpoch + 1);
-  return compactRow({ ...row, partitionEpoch: epoch, ...(row.surplus === undefined ? {} : { surplusEpoch: epoch }) });
+  return compactRow({ ...row, partitionEpoch: epoch, ...(hasSurplus(row) && { surplusEpoch: epoch }) });
 }
 
 function inNextLeaderEpoch(draft: PartitionRow): PartitionRow {

@@ -25,7 +25,7 @@ interface Claim {
   readonly leader: BrokerId;
 }
 
-/** False if the choice is rejected, which is reported to `state.onElectionRejected`. Without that handler, it throws. */
+/** False if the choice is rejected. That is reported to `state.onElectionRejected`, or thrown if it is absent. */
 export function hasGrounds(state: State, intent: Intent, { row, grounds }: Choice): boolean {
   const { topicId, partition, leader } = row;
   if (leader === NO_BROKER) return true;
@@ -48,6 +48,7 @@ function requirementsOf(state: State, intent: Intent, { row: after, grounds }: C
     [after.replicas.includes(leader) && after.isr.includes(leader), "it is not in the new ISR"],
     [isAlive(state, leader) && !isFenced, "it is fenced"],
     [!hasLostRecords, "it may have lost records"],
+    [intent.deposesLeader !== true || leader !== before?.leader, "it was deposed"],
   ];
   if (grounds === "created") return [...common, [before === null, "the partition already exists"]];
   if (before === null) return [[false, "the partition does not exist"]];
@@ -55,10 +56,7 @@ function requirementsOf(state: State, intent: Intent, { row: after, grounds }: C
 }
 
 const REQUIREMENTS: Readonly<Record<Exclude<Grounds, "created">, (claim: Claim) => Requirement[]>> = {
-  sameLeader: ({ intent, before, leader }) => [
-    [before.leader === leader, "it was not the leader"],
-    [intent.deposesLeader !== true, "it was deposed"],
-  ],
+  sameLeader: ({ before, leader }) => [[before.leader === leader, "it was not the leader"]],
   inSync: (claim) => [
     [claim.before.isr.includes(claim.leader), "it was not in the ISR"],
     [!hasFailed(claim.after, claim.leader), "its replica has failed"],
@@ -119,7 +117,7 @@ const REQUIREMENTS: Readonly<Record<Exclude<Grounds, "created">, (claim: Claim) 
 function isCompared({ state, intent, before, leader }: Claim): Requirement {
   // A leader of an older version would never report a comparison.
   const isWaived = before.replicas.some((broker) => !can(state.brokers.get(broker) ?? {}, COMPARES_LOGS));
-  const hasCrashedNow = isUncompared({ ...(intent.draft ?? before), leader: NO_BROKER }, leader);
+  const hasCrashedNow = isUncompared(intent.draft ?? before, leader);
   return [!hasCrashedNow && (isWaived || !isUncompared(before, leader)), "its log was not compared after a crash"];
 }
 

@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
-import { moveOf, startedRow } from "./planned-moves.ts";
+import { startedRow } from "./move-start.ts";
+import { moveOf } from "./planned-moves.ts";
 import { allPartitions } from "./state.ts";
 import { ids } from "./testing/rows.ts";
 import { Scenario } from "./testing/scenario.ts";
