@@ -78,16 +78,7 @@ export function addControllerMetrics(metrics: Metrics, clusters: () => Iterable<
   );
   addDamageGauges(gauge);
   addDeletionGauges(gauge);
-  metrics.countersOf(
-    "tidemark_controller_unclean_elections_total",
-    "Unclean leader elections since this controller became active.",
-    each(({ uncleanElections }) => uncleanElections),
-  );
-  metrics.countersOf(
-    "tidemark_controller_rejected_elections_total",
-    "Leaders that this controller chose, and rejected as not entitled to lead. Each is a bug.",
-    each(({ rejectedElections = 0 }) => rejectedElections),
-  );
+  addElectionCounters((name, help, measure) => metrics.countersOf(name, help, each(measure)));
   addLossGauge(metrics, clusters);
   const overviews = () => Array.from(clusters(), (one) => ({ labels: labelsOf(one), overview: one.lastOverview }));
   addMoveMetrics(metrics, overviews);
@@ -97,6 +88,19 @@ export function addControllerMetrics(metrics: Metrics, clusters: () => Iterable<
 }
 
 type AddGauge = (name: string, help: string, measure: (status: ClusterOverview) => number) => void;
+
+function addElectionCounters(counter: AddGauge): void {
+  counter(
+    "tidemark_controller_unclean_elections_total",
+    "Unclean leader elections since this controller became active.",
+    ({ uncleanElections }) => uncleanElections,
+  );
+  counter(
+    "tidemark_controller_rejected_elections_total",
+    "Leaders that this controller chose, and rejected as not entitled to lead. Each is a bug.",
+    ({ rejectedElections = 0 }) => rejectedElections,
+  );
+}
 
 function addDeletionGauges(gauge: AddGauge): void {
   gauge(
