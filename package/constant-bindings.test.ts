@@ -21,7 +21,13 @@ beforeAll(async () => {
 });
 
 test("the data path is in function scope", () => {
-  const dataPath = ["broker/server/connection.ts", "broker/storage/partition-log.ts", "common/protocol/reader.ts"];
+  const dataPath = [
+    "broker/server/connection.ts",
+    "broker/server/connection-identity.ts",
+    "broker/server/call-handler.ts",
+    "broker/storage/partition-log.ts",
+    "common/protocol/reader.ts",
+  ];
   expect(rewritten.flatMap(({ sources }) => sources)).toEqual(expect.arrayContaining(dataPath));
 });
 

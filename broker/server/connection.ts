@@ -1,15 +1,9 @@
 import { assert } from "#base/assert.ts";
-import { writeAndRelease } from "#base/memory-pool.ts";
 import { isInMemory } from "#base/file-range.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { type Handler, NO_LISTENER } from "../handlers/handler.ts";
-import type { Deadline } from "../replication/deadlines.ts";
-import { Meter } from "../quotas/meter.ts";
-import { RequestQuotaCharge } from "../quotas/request-quota-charge.ts";
-import { Client } from "../security/access-control.ts";
-import { plainAddress } from "../security/host.ts";
-import type { SaslSession } from "../security/sasl-session.ts";
-import { type RequestHeader, type RequestStart, readRequestHeaderRest, readRequestStart } from "#protocol/frame.ts";
+import type { RequestQuotaCharge } from "../quotas/request-quota-charge.ts";
+import { type RequestStart, readRequestHeaderRest, readRequestStart } from "#protocol/frame.ts";
 import { isMalformed } from "#protocol/malformed.ts";
 import { Reader } from "#protocol/reader.ts";
 import { decodedBytesOf, limitRequest } from "#protocol/request-limits.ts";
@@ -17,7 +11,9 @@ import { InFlightRequest, type RequestOwner, type StartedRequest } from "./in-fl
 import { ResponseQueue } from "./response-queue.ts";
 import type { ConnectionClient, ConnectionShared } from "./connection-shared.ts";
 import { type FrameProblem, ownBytes, VIEW_BYTES_MAX } from "#protocol/frames.ts";
-import { handleInParts } from "./handle-in-parts.ts";
+import { callHandler, callHandlerInParts, callHandlerLater } from "./call-handler.ts";
+import { ConnectionIdentity } from "./connection-identity.ts";
+import { LOGIN_BYTES_MAX, PreAuthLimits } from "./pre-auth-limits.ts";
 import { Inbox } from "./inbox.ts";
 import { MemoryAccount } from "./memory-account.ts";
 import { ConnectionThrottle } from "./connection-throttle.ts";
@@ -30,7 +26,7 @@ import {
   waitsForRebalance,
   weightOf,
 } from "./request-kinds.ts";
-import { type Cut, cutFor, PART_ENTRIES } from "./request-parts.ts";
+import { cutFor, PART_ENTRIES } from "./request-parts.ts";
 
 /**
  * A connection's only request in flight is exempt from the memory budget up to this decoded size, so that heartbeats
@@ -42,42 +38,25 @@ const FREE_DECODED_BYTES = 8 * 1024;
  * can deliver thousands of them.
  */
 const QUICK_DEPTH_MAX = 128;
-const USER_PREFIX = "User:";
-/** Kafka's `sasl.server.max.receive.size`: the request size limit of unauthenticated clients. */
-const LOGIN_BYTES_MAX = 512 * 1024;
-/** Limit of the bytes received from all unauthenticated clients together. Authentication needs a few hundred. */
-const PRE_AUTH_TOTAL_BYTES_MAX = 32 * 1024 * 1024;
-/** An unauthenticated client that has sent fewer bytes is exempt from the total limit. */
-const PRE_AUTH_BYTES_MIN = 16 * 1024;
-/** A client that has not authenticated within this time is disconnected. */
-const LOGIN_MS_MAX = 30_000;
 const HTTP_ANSWER =
   "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: text/plain\r\nContent-Length: 50\r\n\r\n" +
   "This port speaks the Kafka protocol and not HTTP.\n";
 
 /**
- * One client connection. Requests start in arrival order, each after the previous handler has returned, so the previous
- * request's records are already in the log. Responses are sent in the same order.
+ * The flow control of one client connection: when a request starts, when responses are sent, and when the connection
+ * closes. Requests start in arrival order, each after the previous handler has returned, so the previous request's
+ * records are already in the log. Responses are sent in the same order.
  */
-export class Connection implements RequestOwner {
+export class Connection extends ConnectionIdentity implements RequestOwner {
   readonly #stream: ByteStream;
-  readonly listener: string;
-  readonly host: string;
-  readonly remoteHost: string;
   readonly openedAtMs: number;
-  /** Null if the listener does not require SASL authentication. */
-  readonly session: SaslSession | null;
   lastFetch: RequestOwner["lastFetch"] = null;
   firstPartition: RequestOwner["firstPartition"] = null;
   isLibrdkafka = false;
   stallLimit: RequestOwner["stallLimit"] = null;
   #atDisconnect: Set<() => void> | null = null;
-  /** The principal without SASL authentication. */
-  readonly #certified: string;
-  readonly #loginLimit: Deadline | null = null;
-  #client: Client | null = null;
-  /** The client's quota usage. Null until the first request that arrives while quotas exist. */
-  #meter: Meter | null = null;
+  /** Null if the listener does not require SASL authentication. */
+  readonly #preAuth: PreAuthLimits | null = null;
   /** Null until the client is throttled for the first time. */
   #throttle: ConnectionThrottle | null = null;
   readonly #shared: ConnectionShared<Connection>;
@@ -97,17 +76,10 @@ export class Connection implements RequestOwner {
   #isPaused = false;
   #isFlushDue = false;
   #idleSweeps = 0;
-  /** Bytes received before authentication. They are included in the total of all unauthenticated clients. */
-  #preAuthBytes = 0;
 
   constructor(stream: ByteStream, client: ConnectionClient, shared: ConnectionShared<Connection>) {
+    super(client, stream.remote, shared.broker);
     this.#stream = stream;
-    this.listener = client.listener;
-    this.session = client.session;
-    this.#certified = client.principal;
-    // Java writes an address without a host name as "/10.0.0.1". Kafka's tools show it like that.
-    this.host = hostOf(stream.remote);
-    this.remoteHost = `/${this.host}`;
     this.#shared = shared;
     this.openedAtMs = shared.clock.monotonic();
     const { requestBytesMax } = shared.limits;
@@ -115,7 +87,7 @@ export class Connection implements RequestOwner {
     stream.readPlanner = this.#inbox;
     this.#account = new MemoryAccount(shared, this, stream);
     if (client.session !== null) {
-      this.#loginLimit = shared.broker.deadlines.after(LOGIN_MS_MAX, () => this.#endLogin());
+      this.#preAuth = new PreAuthLimits(shared.unauthenticated, shared.broker.deadlines, () => this.#endLogin());
     }
     // Arrow functions here would keep a closed connection in memory until the next full GC (docs/adr/0009).
     stream.onData = this.#receive.bind(this);
@@ -130,33 +102,6 @@ export class Connection implements RequestOwner {
   /** Brokers fetch for HTTP clients, so they need every CRC checked. */
   get acceptsRanges(): boolean {
     return this.#stream.writeRange !== undefined && this.listener !== NO_LISTENER;
-  }
-
-  /** The principal of the requests that start now. */
-  get principal(): string {
-    return this.session?.principal ?? this.#certified;
-  }
-
-  get client(): Client | null {
-    const { access } = this.#shared.broker;
-    if (access === null || this.listener === NO_LISTENER) return null;
-    const { principal } = this;
-    const groups = this.session?.groups;
-    const isCurrent = this.#client?.principal === principal && this.#client.groups === groups;
-    if (!isCurrent) this.#client = new Client(access, { principal, groups, host: this.host });
-    return this.#client;
-  }
-
-  quotaChargeOf({ clientId }: RequestHeader): RequestQuotaCharge | null {
-    const { quotas } = this.#shared.broker;
-    if (quotas.isOff || this.listener === NO_LISTENER) return null;
-    const principal = this.session === null ? this.#certified : this.session.principal;
-    if (principal === null) return null;
-    const client = { user: principal.slice(USER_PREFIX.length), clientId: clientId ?? "" };
-    if (this.#meter?.client.user !== client.user || this.#meter.client.clientId !== client.clientId) {
-      this.#meter = new Meter(quotas, client);
-    }
-    return this.#meter.isFree ? null : new RequestQuotaCharge(this.#meter);
   }
 
   get remote(): string {
@@ -237,8 +182,8 @@ export class Connection implements RequestOwner {
     if (this.#stage !== "open") return;
     this.#idleSweeps = 0;
     this.#shared.metrics.bytesIn.add(chunk.length);
-    if (this.session?.principal === null && !this.#maySend(chunk.length)) {
-      return this.#refuse("client sent too much data before authenticating", { bytes: this.#preAuthBytes });
+    if (this.session?.principal === null && !this.#preAuth!.admit(chunk.length)) {
+      return this.#refuse("client sent too much data before authenticating", { bytes: this.#preAuth!.bytes });
     }
     this.#account.onReceived(chunk.length);
     const isFirst = this.#inbox.isEmpty;
@@ -247,20 +192,6 @@ export class Connection implements RequestOwner {
     if (!isFirst) return;
     this.#work();
     this.#inbox.keep();
-  }
-
-  /** Whether an unauthenticated client may send `bytes` more. */
-  #maySend(bytes: number): boolean {
-    this.#preAuthBytes += bytes;
-    const { unauthenticated } = this.#shared;
-    unauthenticated.bytes += bytes;
-    return this.#preAuthBytes <= PRE_AUTH_BYTES_MIN || unauthenticated.bytes <= PRE_AUTH_TOTAL_BYTES_MAX;
-  }
-
-  /** Called when the client has authenticated or disconnected. */
-  #releasePreAuthBytes(): void {
-    this.#shared.unauthenticated.bytes -= this.#preAuthBytes;
-    this.#preAuthBytes = 0;
   }
 
   #drained(): void {
@@ -370,10 +301,10 @@ export class Connection implements RequestOwner {
     if (!isLong) return this.#run(handler, body, answer);
     slices.spendSince(startedAtMs);
     const cut = reader.entries > PART_ENTRIES && this.listener !== NO_LISTENER && cutFor(handler.api.name, body);
-    if (cut) return this.#runInParts(body, answer, cut);
+    if (cut) return this.#await(answer, callHandlerInParts({ body, answer, cut }, this, this.#shared));
     // Decoding has used up the time slice, so a large request is handled later. A small request is handled now: it may
     // be a view on the socket's buffer, which the next read overwrites.
-    if (slices.isUsedUp && isLargeFrame) return this.#await(answer, this.#runLater(body, answer));
+    if (slices.isUsedUp && isLargeFrame) return this.#await(answer, callHandlerLater(body, answer, this, this.#shared));
     const decodedAtMs = this.#shared.clock.monotonic();
     this.#run(handler, body, answer);
     slices.spendSince(decodedAtMs);
@@ -395,23 +326,6 @@ export class Connection implements RequestOwner {
     return false;
   }
 
-  #runInParts(body: unknown, answer: InFlightRequest, cut: Cut): void {
-    const { broker, logger } = this.#shared;
-    const audit = (part: unknown) => broker.audit.watch(answer.handler.api, part, this);
-    this.#await(answer, handleInParts({ body, cut, answer, broker, logger, audit }));
-  }
-
-  async #runLater(body: unknown, answer: InFlightRequest): Promise<void> {
-    const { broker, clock } = this.#shared;
-    await broker.slices.wait();
-    // A producer with acks=0 may close its connection right after the request.
-    if (!answer.isOpen && answer.header.apiKey !== PRODUCE_KEY) return;
-    const startMs = clock.monotonic();
-    const running = this.#handle(answer.handler, body, answer);
-    broker.slices.spendSince(startMs);
-    await running;
-  }
-
   /** After SaslHandshake v0, SASL tokens arrive without request headers. */
   #takeToken(frame: Uint8Array): void {
     const handler = this.#shared.handlers.get(SASL_AUTHENTICATE_KEY);
@@ -430,27 +344,9 @@ export class Connection implements RequestOwner {
   }
 
   #run(handler: Handler, body: unknown, answer: InFlightRequest): void {
-    const running = this.#handle(handler, body, answer);
+    const running = callHandler(body, answer, this, this.#shared);
     if (running !== undefined) this.#await(answer, running);
     else if (waitsForRebalance(handler.api.key)) this.#release(answer);
-  }
-
-  #handle(handler: Handler, body: unknown, answer: InFlightRequest): void | Promise<void> {
-    // Inter-broker requests are not audited as changes by a client.
-    if (this.listener !== NO_LISTENER) answer.onResponse = this.#shared.broker.audit.watch(handler.api, body, this);
-    const { quotaCharge } = answer;
-    if (quotaCharge !== null && handler.api.key === PRODUCE_KEY) quotaCharge.produced(answer.requestBytes);
-    answer.prepare(body, this.#shared.broker);
-    let running: void | Promise<void>;
-    try {
-      running = handler.handle(body, answer, this.#shared.broker);
-    } catch (error) {
-      return this.#handlerThrew(handler, error);
-    }
-    // Throttling starts now rather than with the response, which may take a while.
-    if (quotaCharge !== null) this.onQuotaCharge(answer, quotaCharge);
-    if (answer.throttleMs !== 0) this.throttleFor(answer.throttleMs);
-    return running;
   }
 
   /** The connection's next request waits for `running`. */
@@ -466,7 +362,7 @@ export class Connection implements RequestOwner {
         // An authenticated client gets the normal request size limit.
         if (this.session !== null && this.session.principal !== null) {
           this.#inbox.requestBytesMax = this.#shared.limits.requestBytesMax;
-          this.#releasePreAuthBytes();
+          this.#preAuth!.releaseBytes();
         }
         this.#work();
       });
@@ -522,20 +418,7 @@ export class Connection implements RequestOwner {
   #flush(): void {
     if (this.#stage === "gone" || !this.#isFlushDue) return;
     this.#isFlushDue = false;
-    this.#stream.cork();
-    let isLast = false;
-    while (!isLast) {
-      const answer = this.#answers.takeReady();
-      if (answer === null) break;
-      for (const chunk of answer.chunks) {
-        this.#shared.metrics.bytesOut.add(chunk.length);
-        if (isInMemory(chunk)) writeAndRelease(this.#stream, chunk);
-        else this.#stream.writeRange!(chunk);
-      }
-      answer.releaseChunks();
-      isLast = answer.state === "closing";
-    }
-    this.#stream.uncork();
+    const isLast = this.#answers.writeReady(this.#stream, this.#shared.metrics);
     this.#countOutput();
     if (isLast) this.#closeBehindAnswer();
     else if (this.#isPaused) this.#work();
@@ -574,9 +457,8 @@ export class Connection implements RequestOwner {
   #gone(): void {
     if (this.#stage === "gone") return;
     this.#stage = "gone";
-    this.#loginLimit?.cancel();
+    this.#preAuth?.close();
     this.stallLimit?.cancel();
-    this.#releasePreAuthBytes();
     this.#throttle?.cancel();
     this.#inbox.clear();
     this.#parked = null;
@@ -595,6 +477,3 @@ export class Connection implements RequestOwner {
  */
 const retained = (reader: Reader, { api }: Handler): Reader =>
   api.hasViewsInRequest && api.key !== PRODUCE_KEY ? new Reader(ownBytes(reader.bytes), reader.at) : reader;
-
-/** The address in "10.0.0.1:51324". */
-export const hostOf = (remote: string): string => plainAddress(remote.replace(/:\d+$/, ""));

@@ -8,7 +8,8 @@ import { handlers, interBrokerHandlers, versionRefusal } from "../handlers/table
 import { ConnectionLimits } from "../quotas/connection-limits.ts";
 import { ANONYMOUS } from "../security/access-control.ts";
 import type { Authentication } from "../security/authentication.ts";
-import { Connection, hostOf } from "./connection.ts";
+import { hostOf } from "./connection-identity.ts";
+import { Connection } from "./connection.ts";
 import type { ConnectionShared, ConnectionLimits as Limits } from "./connection-shared.ts";
 import { ServerMetrics } from "./server-metrics.ts";
 

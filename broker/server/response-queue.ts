@@ -1,6 +1,10 @@
 import { Fifo } from "#base/fifo.ts";
+import { isInMemory } from "#base/file-range.ts";
+import { writeAndRelease } from "#base/memory-pool.ts";
+import type { ByteStream } from "#ports/network.ts";
 import type { InFlightRequest } from "./in-flight-request.ts";
 import { PRODUCE_KEY } from "./request-kinds.ts";
+import type { ServerMetrics } from "./server-metrics.ts";
 
 /** After this many Produce requests without another one in flight, a producer counts as synchronous again. */
 const PIPELINING_MEMORY_REQUESTS = 32;
@@ -55,8 +59,27 @@ export class ResponseQueue {
     for (const chunk of answer.chunks) this.readyBytes += chunk.length;
   }
 
+  /** Writes the responses that are ready and next in order. Returns whether the connection must close after them. */
+  writeReady(stream: ByteStream, metrics: ServerMetrics): boolean {
+    stream.cork();
+    let isLast = false;
+    while (!isLast) {
+      const answer = this.#takeReady();
+      if (answer === null) break;
+      for (const chunk of answer.chunks) {
+        metrics.bytesOut.add(chunk.length);
+        if (isInMemory(chunk)) writeAndRelease(stream, chunk);
+        else stream.writeRange!(chunk);
+      }
+      answer.releaseChunks();
+      isLast = answer.state === "closing";
+    }
+    stream.uncork();
+    return isLast;
+  }
+
   /** Removes and returns the next response; null while its handler has not responded. */
-  takeReady(): InFlightRequest | null {
+  #takeReady(): InFlightRequest | null {
     const answer = this.next;
     if (answer === undefined || answer.state === "waiting") return null;
     this.#answers.shift();
