@@ -11,9 +11,12 @@ import type { ComparedReplica, StoredName } from "../log-store.ts";
 /** The copy's directory could not be renamed. The broker must not confirm: the new replica would open it again. */
 export class LostCopyLeft extends TidemarkError {}
 
-interface LostCopyHost {
+interface Broker {
   readonly me: BrokerId;
   readonly controller: ControllerLink;
+}
+
+export interface LostCopyHost {
   get(topicId: TopicId, partition: number): ComparedReplica | undefined;
   deleteRemoved(name: StoredName, keepFrom?: Offset): void;
 }
@@ -22,7 +25,7 @@ interface LostCopyHost {
  * False before the first session, because the stored metadata may list a declaration that has ended. Also false under
  * an older controller, which would never end the declaration.
  */
-export const hasLostCopy = ({ me, controller }: LostCopyHost, row: PartitionRow | undefined): boolean =>
+export const hasLostCopy = ({ me, controller }: Broker, row: PartitionRow | undefined): boolean =>
   isDeclaredLost(row, me) && controller.hasFeature(DECLARED_LOST_FEATURE);
 
 /** Sets the whole log aside: a skip keeps the leader epochs, so no log comparison finds what the skip has changed. */
