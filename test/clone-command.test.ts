@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
+import { root } from "./harness/root.ts";
 
-const root = path.resolve(import.meta.dirname, "..");
 const NPM = `echo installed >> installs
 while [ -e hold ]; do sleep 0.05; done
 [ ! -e fail ] || exit 1

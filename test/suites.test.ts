@@ -2,9 +2,8 @@ import { execFileSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
+import { root } from "./harness/root.ts";
 import { INTEGRATION, isIntegrationTest } from "./jest/integration.ts";
-
-const root = path.resolve(import.meta.dirname, "..");
 
 /** The test files that a make target would run. */
 function filesOf(...args: string[]): string[] {

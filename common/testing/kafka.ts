@@ -1,9 +1,9 @@
 /* Launches Apache Kafka on loopback. In KRaft mode, every server is both a broker and a controller. */
-import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import type { ChildProcess } from "node:child_process";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { freePorts } from "../adapters/free-port.ts";
-import { type Executable, killAtExit, runToSuccess } from "./processes.ts";
+import { type Executable, killAtExit, runToSuccess, spawnLogged } from "./processes.ts";
 
 export const KAFKA_HOST = "127.0.0.1";
 export const CLUSTER_ID = "VGlkZW1hcmtCZW5jaE5vMQ";
@@ -75,10 +75,8 @@ export class KafkaServer {
 
   /** Returns before the server is ready. The server does not keep this process running, and is killed at its exit. */
   start(java: Executable): ChildProcess {
-    const log = openSync(this.#path("log"), "a");
     const args = [...java.args, "kafka.Kafka", this.#path("server.properties")];
-    const child = spawn(java.file, args, { cwd: this.#directory, stdio: ["ignore", log, log], detached: true });
-    closeSync(log);
+    const child = spawnLogged({ file: java.file, args }, this.#path("log"), { cwd: this.#directory, detached: true });
     child.unref();
     killAtExit(child);
     return child;

@@ -1,4 +1,6 @@
-import { type ChildProcess, execFile } from "node:child_process";
+import { type ChildProcess, execFile, type SpawnOptions, spawn } from "node:child_process";
+import { closeSync, mkdirSync, openSync } from "node:fs";
+import path from "node:path";
 import { promisify } from "node:util";
 
 /** A program, and the arguments that precede all others. */
@@ -21,6 +23,15 @@ export function killAtExit(child: ChildProcess): void {
   process.off("exit", killChildren).prependListener("exit", killChildren);
   children.add(child);
   child.once("exit", () => children.delete(child));
+}
+
+/** Starts a program without input. Both of its output streams are appended to `logFile`. */
+export function spawnLogged({ file, args }: Executable, logFile: string, options: SpawnOptions = {}): ChildProcess {
+  mkdirSync(path.dirname(logFile), { recursive: true });
+  const log = openSync(logFile, "a");
+  const child = spawn(file, args, { ...options, stdio: ["ignore", log, log] });
+  closeSync(log);
+  return child;
 }
 
 export const hasExited = ({ exitCode, signalCode }: ChildProcess): boolean => exitCode !== null || signalCode !== null;

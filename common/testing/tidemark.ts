@@ -41,12 +41,14 @@ export class Run {
   readonly process: ChildProcess;
   out = "";
   #err = "";
+  readonly #args: readonly string[];
   readonly #whenExit: Promise<number | null>;
   #wake: (() => void)[] = [];
 
   constructor(args: readonly string[], options: RunOptions = {}) {
     const { command = CHECKOUT, cwd, baseEnv = process.env, isDetached = false } = options;
     const env = { ...(command === CHECKOUT ? { NODE_COMPILE_CACHE } : {}), ...baseEnv, ...options.env };
+    this.#args = args;
     this.process = spawn(command.file, [...command.args, ...args], { cwd, env, detached: isDetached });
     this.process.on("error", ({ message }) => this.#take({ err: message }));
     if (isDetached) for (const handle of [this.process, ...this.process.stdio]) process.unref(handle);
@@ -95,6 +97,18 @@ export class Run {
   /** Exit code, once everything it printed has come; null after a signal. */
   exit(): Promise<number | null> {
     return this.#whenExit;
+  }
+
+  /** Standard output, once the command has exited. @throws Error with its output, unless it exits with 0. */
+  async success(): Promise<string> {
+    const { code, out, err } = await this.told();
+    if (code !== 0) throw new Error(`tidemark ${this.#args.join(" ")} exited with ${code}: ${err}${out.slice(-4000)}`);
+    return out;
+  }
+
+  /** The lines of standard output. @throws Error as {@link success} does. */
+  async lines(): Promise<string[]> {
+    return (await this.success()).split("\n").slice(0, -1);
   }
 
   /** All of it, once it has ended. */

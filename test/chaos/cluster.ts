@@ -169,10 +169,8 @@ export class ChaosCluster implements HistoryCluster {
   }
 
   /** Runs a `tidemark` command that must succeed, and returns its output. */
-  async cli(...args: string[]): Promise<string> {
-    const { code, out, err } = await new Run([...args, "--bootstrap", this.bootstrap]).told();
-    if (code !== 0) throw new Error(`tidemark ${args.join(" ")} failed: ${err.trim()}`);
-    return out;
+  cli(...args: string[]): Promise<string> {
+    return new Run([...args, "--bootstrap", this.bootstrap]).success();
   }
 
   async records(topic: string): Promise<Records> {

@@ -9,10 +9,10 @@ import { randomInt } from "node:crypto";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
+import { cleanUpAtExit } from "../harness/exit.ts";
 import { root } from "../harness/root.ts";
 import { Islands } from "../harness/systems/islands.ts";
 import { franzGo } from "../harness/clients/installers.ts";
-import { killStarted } from "../harness/program.ts";
 import { print } from "../harness/histories/workload.ts";
 import { SeededRandom } from "../harness/random.ts";
 import { ChaosCluster, ISLANDS } from "./cluster.ts";
@@ -64,8 +64,7 @@ async function main(): Promise<void> {
   print(`chaos: seed ${seed}, ${minutes} minutes: no anomaly, no unexpected exit, all replicas in sync and intact`);
 }
 
-process.once("exit", killStarted);
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => process.exit(1));
+cleanUpAtExit();
 try {
   await main();
   process.exit(0);

@@ -1,6 +1,6 @@
-import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, openSync } from "node:fs";
+import type { ChildProcess } from "node:child_process";
 import type { Address } from "#ports/network.ts";
+import { spawnLogged } from "#testing/processes.ts";
 import { until } from "#testing/until.ts";
 import { incarnationAt } from "../../cli/local/controller-client.ts";
 import type { Command } from "../harness/program.ts";
@@ -48,9 +48,7 @@ export class Member {
   start(): void {
     const { name, logFile, note, onFailure } = this.options;
     const { file, args, env } = tiedToThisProcess(this.options.command);
-    const log = openSync(logFile, "a");
-    const child = spawn(file, args, { env: { ...process.env, ...env }, stdio: ["ignore", log, log], detached: true });
-    closeSync(log);
+    const child = spawnLogged({ file, args }, logFile, { env: { ...process.env, ...env }, detached: true });
     note(`${name} started with pid ${child.pid}`);
     this.#child = child;
     this.#isStopping = false;

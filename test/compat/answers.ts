@@ -49,8 +49,7 @@ class Asked {
   readonly #site = new Site();
 
   async ask(...args: string[]): Promise<void> {
-    const { code, out, err } = await this.#run(...args, "--output", "json").told();
-    if (code !== 0) throw new Error(`tidemark ${args.join(" ")} ended with ${code}: ${err}`);
+    const out = await this.#run(...args, "--output", "json").success();
     this.#learn(`JSON of tidemark ${args.slice(0, 2).join(" ")}`, JSON.parse(out));
   }
 
@@ -199,9 +198,7 @@ class Asked {
   async #topics(): Promise<void> {
     await this.ask("topics", "create", "orders", "--replication-factor", "1");
     await this.ask("topics", "grow", "orders", "--partitions", "2");
-    const args = ["produce", "orders", "--partition", "0", "--data", this.#site.folder];
-    const produced = this.#site.run(args, `${LINES}\n`);
-    if ((await produced.exit()) !== 0) throw new Error(produced.err);
+    await this.#site.command(["produce", "orders", "--partition", "0"], `${LINES}\n`);
     await this.ask("topics", "list");
     await this.ask("topics", "show", "orders");
     await this.ask("configs", "set", "retention.ms=1000000000", "--topic", "orders");

@@ -15,6 +15,7 @@ import { routesOf } from "../../broker/http/api/routes.ts";
 import { FrameKind, REPLICATION_VERSION } from "../../broker/replication/transport/frames.ts";
 import { knownMetrics } from "../../tools/generate/registry.ts";
 import { CHANGES_VERSION } from "../../controller/machine/stored-format.ts";
+import { root } from "../harness/root.ts";
 import { acceptedSurface } from "./accepted.ts";
 import { commandSurface } from "./command-surface.ts";
 import { packageSurface } from "./package-surface.ts";
@@ -23,7 +24,6 @@ import { givenBy, type JsonSchema, type Resolve, takenBy } from "./schema-surfac
 import { merged, type Surface } from "./surface.ts";
 import { FIRST_OWN_API_KEY, wireFacts } from "./wire-surface.ts";
 
-const root = path.resolve(import.meta.dirname, "../..");
 const read = (name: string): string => readFileSync(path.join(root, name), "utf8");
 
 function kafkaSurface(): Surface {

@@ -1,9 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
+import { root } from "../harness/root.ts";
 import { corrected } from "./intended.ts";
-
-const root = path.join(import.meta.dirname, "../..");
 
 test("every corrected result has an entry in the changelog and a test file", () => {
   const changelog = readFileSync(path.join(root, "CHANGELOG.md"), "utf8");

@@ -9,13 +9,13 @@ import { World } from "../../operator/reconcilers/testing/world.ts";
 import type { ClusterSpec } from "../../operator/resources/cluster.ts";
 import type { Schema } from "../../operator/resources/schema.ts";
 import { RELEASES } from "../harness/releases.ts";
+import { root } from "../harness/root.ts";
 
 /*
  * `make compat-listeners`: each release's reconcilers take over the objects of a Cluster with cluster-ip and tlsroute
  * listeners, on an API server in memory. No Service may become public (ADR 61).
  */
 
-const root = path.resolve(import.meta.dirname, "../..");
 const GATEWAY = { name: "public" };
 const LISTENERS: NonNullable<ClusterSpec["listeners"]> = [
   { name: "proxied", port: 9093, expose: { type: "cluster-ip" } },

@@ -2,8 +2,9 @@ import { isDeepStrictEqual, parseArgs } from "node:util";
 import type { Admin } from "kafkajs";
 import { until } from "#testing/until.ts";
 import { Kafka, logLevel } from "../harness/clients/kafkajs.ts";
-import { Lane } from "../harness/clients/lane.ts";
+import { Lane, patientProducer } from "../harness/clients/lane.ts";
 import { releasedCheckout } from "#testing/checkout.ts";
+import { cleanUpAtExit } from "../harness/exit.ts";
 import { churn, CHURN_CONFIG } from "./churn.ts";
 import { commitAsMember } from "./classic-member.ts";
 import { GroupMember } from "./group-member.ts";
@@ -264,7 +265,7 @@ async function roll(released: string, options: Order): Promise<number> {
   const tiered = hasStore ? await startTieredLoad(admin, cluster) : null;
   const migration = hasRegistry ? new MigrationLoad(cluster, kafka) : null;
   await migration?.start();
-  const lanes = LANES.map((partition) => new Lane({ bootstrap, topic: TOPIC, partition }));
+  const lanes = LANES.map((partition) => new Lane(patientProducer(bootstrap), { topic: TOPIC, partition }));
   for (const lane of lanes) await lane.start();
   await advanced(lanes);
   const member = new GroupMember({ bootstrap, group: "modern", topic: TOPIC });
@@ -315,9 +316,7 @@ async function roll(released: string, options: Order): Promise<number> {
   return lanes.reduce((sum, { acked }) => sum + acked, 0);
 }
 
-process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
-// Not once: `timeout` and make both send the signal, and the second would end this before its processes.
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => process.exit(1));
+cleanUpAtExit();
 try {
   const { from, order: only } = parseArgs({ options: { from: { type: "string" }, order: { type: "string" } } }).values;
   if (only !== undefined && !(only in orders)) throw new Error(`unknown order "${only}"`);

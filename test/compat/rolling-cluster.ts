@@ -16,9 +16,10 @@ import type { ClusterFile } from "../../cli/local/cluster-file.ts";
 import { controllerStatus, incarnationAt } from "../../cli/local/controller-client.ts";
 import { controllerOf } from "../../cli/client/running.ts";
 import { credentialsIn, renewTls, tlsFolderOf } from "../../cli/local/tls-files.ts";
+import { customResource } from "../harness/custom-resource.ts";
+import { root } from "../harness/root.ts";
 import { clientAt } from "./group-member.ts";
 
-const TODAY = path.resolve(import.meta.dirname, "../..");
 const FORMER_PLACES: Readonly<Record<string, string>> = {
   "cli/main.ts": "operator/cli/main.ts",
   "controller/main.ts": "operator/controller-main.ts",
@@ -62,8 +63,7 @@ export class RollingCluster {
     if (hasRegistry) args.push("--schemas", "--http-port", "0");
     if (Object.keys(config).length > 0) {
       const file = `${this.folder}.yaml`;
-      const cluster = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: "roll" } };
-      writeFileSync(file, JSON.stringify({ ...cluster, spec: { replicas: 3, config } }));
+      writeFileSync(file, JSON.stringify(customResource("Cluster", { name: "roll" }, { replicas: 3, config })));
       args.push("-f", file);
     }
     const node = path.join(this.#released, "node_modules/.bin/node");
@@ -160,7 +160,7 @@ export class RollingCluster {
     await until(`${who} has stopped`, () => !isAlive(pid));
     const name = typeof who === "number" ? `${by} broker ${who}` : `${by} ${who}`;
     const [program, options] = who === "controller" ? ["controller/main.ts", who] : ["broker/main.ts", `broker-${who}`];
-    const file = by === "today's" ? path.join(TODAY, program) : this.#releasedProgram(program);
+    const file = by === "today's" ? path.join(root, program) : this.#releasedProgram(program);
     const args = [...NODE_FLAGS, file, this.#optionsOf(options, by)];
     const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
     let lastLines: string[] = [];
@@ -204,10 +204,8 @@ export class RollingCluster {
   }
 
   /** What today's command prints of it. */
-  async told(...args: string[]): Promise<string> {
-    const { code, out, err } = await new Run([...args, "--bootstrap", this.bootstrap]).told();
-    if (code !== 0) throw new Error(`tidemark ${args.join(" ")}: ${err}`);
-    return out;
+  told(...args: string[]): Promise<string> {
+    return new Run([...args, "--bootstrap", this.bootstrap]).success();
   }
 
   /** Ends every process of it. */

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import path from "node:path";
 import type { Admin } from "kafkajs";
 import { until } from "#testing/until.ts";
-import { Lane } from "../harness/clients/lane.ts";
+import { Lane, patientProducer } from "../harness/clients/lane.ts";
 import { type RollingCluster } from "./rolling-cluster.ts";
 
 const TOPIC = "tiered";
@@ -20,7 +20,7 @@ export async function startTieredLoad(admin: Admin, cluster: RollingCluster): Pr
   const configEntries = Object.entries(CONFIG).map(([name, value]) => ({ name, value }));
   await admin.createTopics({ topics: [{ topic: TOPIC, numPartitions: 1, replicationFactor: 3, configEntries }] });
   await until("the tiered topic is in sync", () => cluster.isWhole());
-  const lane = new Lane({ bootstrap: cluster.bootstrap, topic: TOPIC, partition: 0 });
+  const lane = new Lane(patientProducer(cluster.bootstrap), { topic: TOPIC, partition: 0 });
   await lane.start();
   const firstSegments = [0, 1, 2].map((id) => `broker-${id}/${TOPIC}-0/${"0".repeat(20)}.log`);
   await until(

@@ -7,6 +7,7 @@
  * minutes and in which every cell has to work.
  */
 import { type Cell, nameOf, oneLine } from "../harness/clients/cell.ts";
+import { cleanUpAtExit } from "../harness/exit.ts";
 import type { Client } from "./client.ts";
 import { clients, clientsThatLogIn, reader } from "./clients.ts";
 import { Cluster } from "../harness/clients/cluster.ts";
@@ -140,7 +141,5 @@ if (typeof selection === "string") {
   process.stderr.write(`${selection}\n`);
   process.exit(2);
 }
-// Broken off, it leaves no process behind.
-process.once("exit", killStarted);
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(1));
+cleanUpAtExit();
 process.exit(await main(selection));

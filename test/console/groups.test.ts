@@ -171,7 +171,6 @@ test("a share group: its members and lag, skipping a record, and deleting the gr
 });
 
 test("an open transaction blocks a group until it is aborted; what it leaves is no lag", async () => {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   const { username, password } = site.credentials("admin");
   const sasl = { mechanism: "scram-sha-512", username, password } as const;
   const kafka = new Kafka({ brokers: [...site.access.brokers], sasl, logLevel: logLevel.NOTHING });

@@ -17,6 +17,7 @@ import { type RunningConsole, startConsole } from "../../console/server/console-
 import type { ConsoleOptions } from "../../console/server/options.ts";
 import { accessOf } from "../../package/cluster-credentials.ts";
 import type { Credentials } from "../../package/index.d.cts";
+import { customResource } from "../harness/custom-resource.ts";
 import { LiveSite } from "../harness/live-site.ts";
 
 interface SiteOptions {
@@ -46,7 +47,7 @@ const CLUSTER = "shop";
 
 function manifestOf({ brokers, topics = {}, users, authentication = {}, config }: SiteOptions): string {
   const resource = (kind: string, name: string, spec: object): string =>
-    stringify({ apiVersion: "tidemark.dev/v1alpha1", kind, metadata: { name }, spec });
+    stringify(customResource(kind, { name }, spec));
   const owned = (kind: string, specs: Readonly<Record<string, object>>): string[] =>
     Object.entries(specs).map(([name, spec]) => resource(kind, name, { clusterRef: { name: CLUSTER }, ...spec }));
   const security = users && { listeners: [{ port: 9092, authentication }], authorization: {} };

@@ -9,6 +9,7 @@ import path from "node:path";
 import type { Locator, Page } from "playwright-core";
 import { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
+import { cleanUpAtExit } from "../harness/exit.ts";
 import { javaArguments, kafkaJars } from "../harness/systems/jars.ts";
 import { produce } from "#protocol/apis/00-produce.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
@@ -305,8 +306,7 @@ async function useConsole(node: KafkaNode): Promise<number> {
   }
 }
 
-process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
-for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(1));
+cleanUpAtExit();
 // The benchmark's Kafka is newer than that of the conformance tests.
 const jars = await kafkaJars();
 if (!jars.ok) throw new Error(`Apache Kafka is not available: ${jars.reason}`);

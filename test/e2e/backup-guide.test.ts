@@ -7,6 +7,7 @@ import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { afterAll, describe, expect, jest, test } from "@jest/globals";
 import { Run } from "#testing/tidemark.ts";
+import { root } from "../harness/root.ts";
 
 /** Without the markers of removed pins, which keep no object. */
 const restorePinsIn = (bucket: string): string[] =>
@@ -14,7 +15,6 @@ const restorePinsIn = (bucket: string): string[] =>
 
 jest.setTimeout(180_000);
 
-const root = path.resolve(import.meta.dirname, "../..");
 const directory = mkdtempSync(path.join(tmpdir(), "backup-guide-"));
 const at = (...parts: string[]): string => path.join(directory, ...parts);
 const env = { ...process.env, PATH: `${path.join(root, "node_modules/.bin")}:${process.env["PATH"]}` };

@@ -5,6 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from "@j
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import type { StoreReport } from "../../cli/store/store-report.ts";
+import { customResource } from "../harness/custom-resource.ts";
 import { sasToken, startAzurite } from "../harness/object-store/azurite.ts";
 import { installFakeGcs, startFakeGcs } from "../harness/object-store/fake-gcs.ts";
 import { type FailingProxy, type Fault, startFailingProxy } from "./failing-proxy.ts";
@@ -32,8 +33,7 @@ const sites: LiveSite[] = [];
 await installFakeGcs();
 beforeAll(async () => {
   const config = { "log.retention.check.interval.ms": "200", "remote.log.manager.task.interval.ms": "100" };
-  const cluster = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: "local" } };
-  writeFileSync(clusterFile, JSON.stringify({ ...cluster, spec: { replicas: 1, config } }));
+  writeFileSync(clusterFile, JSON.stringify(customResource("Cluster", { name: "local" }, { replicas: 1, config })));
   for (const [name, start] of Object.entries({ Azure: startAzurite, GCS: startFakeGcs })) {
     const server = await start(path.join(root, name));
     const proxy = await startFailingProxy(server.endpoint);

@@ -60,7 +60,6 @@ describe("a compacted topic of a real cluster", () => {
   };
 
   beforeAll(async () => {
-    process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
     running = await site.started("--brokers", "3");
     const set = site.run(["configs", "set", "--broker", "all", "log.cleaner.backoff.ms=100", "--data", site.folder]);
     expect({ code: await set.exit(), err: set.err }).toEqual({ code: 0, err: "" });

@@ -32,7 +32,6 @@ const site = new LiveSite();
 let producer: Producer;
 
 beforeAll(async () => {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   const file = path.join(site.folder, "one.yaml");
   writeFileSync(file, RESOURCES);
   await site.started("-f", file);

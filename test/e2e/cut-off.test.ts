@@ -19,7 +19,6 @@ let cluster: IslandCluster | null = null;
 const clients: { stop(): unknown }[] = [];
 
 beforeEach(async () => {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   if (canCut) cluster = await startOnIslands(mkdtempSync(path.join(tmpdir(), "tidemark-islands-")));
 });
 

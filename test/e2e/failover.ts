@@ -3,7 +3,8 @@ import { Kafka, logLevel } from "kafkajs";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
-import { Lane } from "../harness/clients/lane.ts";
+import { Lane, patientProducer } from "../harness/clients/lane.ts";
+import { withAdmin } from "../harness/clients/with-admin.ts";
 import { LiveSite } from "../harness/live-site.ts";
 
 /*
@@ -27,10 +28,7 @@ const isWhole = async (): Promise<boolean> =>
 
 async function isReadBack(lane: Lane): Promise<boolean> {
   const args = ["consume", TOPIC, "--data", site.folder, "--partition", String(lane.partition)];
-  const run = site.run(args);
-  if ((await run.exit()) !== 0) throw new Error(`consume: ${run.err}`);
-  const lines = run.out.split("\n").slice(0, -1);
-  return isDeepStrictEqual(lines, lane.written);
+  return isDeepStrictEqual(await site.run(args).lines(), lane.written);
 }
 
 async function advanced(lanes: readonly Lane[]): Promise<void> {
@@ -60,13 +58,13 @@ async function check(lanes: readonly Lane[], name: string, act: () => Promise<vo
 }
 
 async function startWriting(): Promise<Lane[]> {
-  const admin = new Kafka({ brokers: site.clusterFile().bootstrap.split(","), logLevel: logLevel.NOTHING }).admin();
-  await admin.connect();
-  await admin.createTopics({ topics: [{ topic: TOPIC, numPartitions: LANES.length, replicationFactor: 3 }] });
-  await admin.disconnect();
+  const kafka = new Kafka({ brokers: site.clusterFile().bootstrap.split(","), logLevel: logLevel.NOTHING });
+  await withAdmin(kafka, (admin) =>
+    admin.createTopics({ topics: [{ topic: TOPIC, numPartitions: LANES.length, replicationFactor: 3 }] }),
+  );
   await until("the topic is whole", isWhole);
   const { bootstrap } = site.clusterFile();
-  const lanes = LANES.map((partition) => new Lane({ bootstrap, topic: TOPIC, partition }));
+  const lanes = LANES.map((partition) => new Lane(patientProducer(bootstrap), { topic: TOPIC, partition }));
   for (const lane of lanes) await lane.start();
   return lanes;
 }
@@ -93,7 +91,6 @@ async function killEverything(supervisor: Run): Promise<void> {
 }
 
 async function main(): Promise<void> {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   const supervisor = site.up();
   // Broken off, it leaves no process behind; the supervisor ends its own.
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(1));

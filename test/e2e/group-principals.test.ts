@@ -4,6 +4,7 @@ import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
 import { TokenMaker } from "../../broker/security/testing/token-maker.ts";
+import { customResource } from "../harness/custom-resource.ts";
 import { LiveSite } from "../harness/live-site.ts";
 import { until } from "#testing/until.ts";
 
@@ -12,10 +13,9 @@ const maker = new TokenMaker();
 let site: LiveSite;
 
 const resource = (kind: string, name: string, spec: object): string =>
-  JSON.stringify({ apiVersion: "tidemark.dev/v1alpha1", kind, metadata: { name }, spec });
+  JSON.stringify(customResource(kind, { name }, spec));
 
 beforeAll(async () => {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   site = new LiveSite();
   const claims = { groupsClaim: ["groups"], prefix: "sso:", requiredClaims: { email_verified: "true" } };
   const oauth = { issuer: "i", audience: "shop", jwks: { keys: [maker.jwk] }, ...claims };

@@ -6,6 +6,7 @@ import { committedOffsets } from "../harness/clients/admin-offsets.ts";
 import { type Consumer as ClassicConsumer, Kafka, logLevel } from "../harness/clients/kafkajs.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { partitionFor } from "../../broker/groups/coordinator.ts";
+import { withAdmin } from "../harness/clients/with-admin.ts";
 import { LiveSite } from "../harness/live-site.ts";
 
 jest.setTimeout(180_000);
@@ -67,23 +68,18 @@ describe("a consumer group of a real client", () => {
   };
 
   const committed = async (): Promise<number> => {
-    const admin = kafka.admin();
-    await admin.connect();
-    const [topic] = await committedOffsets(admin, { groupId: GROUP, topics: [TOPIC] });
-    await admin.disconnect();
+    const [topic] = await withAdmin(kafka, (admin) => committedOffsets(admin, { groupId: GROUP, topics: [TOPIC] }));
     return (topic?.partitions ?? []).reduce((sum, { offset }) => sum + Math.max(0, Number(offset)), 0);
   };
 
   beforeAll(async () => {
-    process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
     await site.started("--brokers", "3");
     const brokers = site.clusterFile().brokers.map((broker) => broker.kafka);
     const retry = { initialRetryTime: 100, maxRetryTime: 1000, retries: 100 };
     kafka = new Kafka({ brokers, logLevel: logLevel.NOTHING, requestTimeout: 5000, retry });
-    const admin = kafka.admin();
-    await admin.connect();
-    await admin.createTopics({ topics: [{ topic: TOPIC, numPartitions: PARTITIONS, replicationFactor: 3 }] });
-    await admin.disconnect();
+    await withAdmin(kafka, (admin) =>
+      admin.createTopics({ topics: [{ topic: TOPIC, numPartitions: PARTITIONS, replicationFactor: 3 }] }),
+    );
   });
 
   afterAll(async () => {

@@ -6,12 +6,13 @@ import { authorityOf, thisHour } from "#adapters/tls/testing/certificates.ts";
 import { Producer, stringSerializers } from "@platformatic/kafka";
 import { Kafka, type KafkaConfig, logLevel } from "kafkajs";
 import { TokenMaker } from "../../broker/security/testing/token-maker.ts";
+import { withAdmin } from "../harness/clients/with-admin.ts";
+import { customResource } from "../harness/custom-resource.ts";
 import { LiveSite } from "../harness/live-site.ts";
 
 let site: LiveSite;
 
 beforeEach(() => {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   site = new LiveSite();
 });
 afterEach(() => site.dispose());
@@ -20,25 +21,15 @@ afterEach(() => site.dispose());
 async function start(listener: object, spec: object = {}): Promise<void> {
   const file = path.join(site.folder, "cluster.yaml");
   const cluster = { replicas: 1, listeners: [{ port: 9092, ...listener }], authorization: {}, ...spec };
-  const resource = {
-    apiVersion: "tidemark.dev/v1alpha1",
-    kind: "Cluster",
-    metadata: { name: "closed" },
-    spec: cluster,
-  };
+  const resource = customResource("Cluster", { name: "closed" }, cluster);
   writeFileSync(file, JSON.stringify(resource));
   await site.started("-f", file, "--port", "0");
 }
 
 const topicsSeenWith = async (options: Partial<KafkaConfig>): Promise<string[]> => {
   const brokers = site.clusterFile().bootstrap.split(",");
-  const admin = new Kafka({ brokers, ...options, logLevel: logLevel.NOTHING, retry: { retries: 0 } }).admin();
-  try {
-    await admin.connect();
-    return await admin.listTopics();
-  } finally {
-    await admin.disconnect();
-  }
+  const kafka = new Kafka({ brokers, ...options, logLevel: logLevel.NOTHING, retry: { retries: 0 } });
+  return await withAdmin(kafka, (admin) => admin.listTopics());
 };
 
 test("a client is whom its token names, and commands take one from a file", async () => {

@@ -8,7 +8,6 @@ import { Kafka, logLevel } from "kafkajs";
 
 const [address = "", topic = ""] = process.argv.slice(2);
 process.stdout.on("error", () => process.exit());
-process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
 
 /** Whoever leads according to that broker, this client speaks to nobody else. */
 const onlyThatBroker = ({ port, onConnect }: { port: number; onConnect: () => void }) =>

@@ -45,7 +45,6 @@ describe("four brokers, three replicas, and the broker of one replica is down", 
   let down = -1;
 
   beforeAll(async () => {
-    process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
     const file = path.join(site.folder, "four.yaml");
     writeFileSync(file, RESOURCES);
     run = await site.started("-f", file, "--no-restart");

@@ -5,8 +5,6 @@ import { joinGroup } from "#protocol/apis/11-join-group.ts";
 import { listGroups } from "#protocol/apis/16-list-groups.ts";
 import { shareGroupHeartbeat } from "#protocol/apis/76-share-group-heartbeat.ts";
 import { until } from "#testing/until.ts";
-import { brokerAccess } from "../../cli/client/broker-access.ts";
-import { AdminClient } from "../../client/admin/admin-client.ts";
 import { GroupAdmin, type GroupKind } from "../../client/admin/group-admin.ts";
 import { mirrorStatus } from "../../client/admin/mirror-status.ts";
 import { requestTopic } from "../../client/admin/topic-requests.ts";
@@ -17,19 +15,17 @@ import { GroupCopier } from "../../mirror/groups/group-copier.ts";
 import { planReturns, returnGroup } from "../../mirror/groups/group-return.ts";
 import type { GroupClusters } from "../../mirror/groups/logs.ts";
 import { plainCommits } from "../../mirror/groups/offset-requests.ts";
-import { LiveSite, linesOf, untilCoordinatorIsReady } from "../harness/live-site.ts";
+import { ClientSite } from "../harness/client-site.ts";
+import { linesOf, untilCoordinatorIsReady } from "../harness/live-site.ts";
 
 jest.setTimeout(120_000);
 
 const ORDERS = { topic: "orders", partition: 0 };
 const kindOf = (id: string): GroupKind => (id === "workers" ? "share" : "classic");
 
-class Side extends LiveSite {
-  admin!: AdminClient;
-
+class Side extends ClientSite {
   async start(): Promise<void> {
-    await this.started("--brokers", "1");
-    this.admin = new AdminClient(await brokerAccess({ data: this.folder, isDataNamed: true }));
+    await this.open();
     await untilCoordinatorIsReady(this.admin, "reset");
   }
 

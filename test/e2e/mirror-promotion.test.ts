@@ -4,10 +4,7 @@ import { afterAll, beforeAll, expect, jest, test } from "@jest/globals";
 import type { AclRow } from "#contract/acls.ts";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { brokerAccess } from "../../cli/client/broker-access.ts";
-import { registryAccess } from "../../cli/client/registry-access.ts";
 import { aclsOf, deleteAcl, storeAcls } from "../../client/admin/acl-requests.ts";
-import { AdminClient } from "../../client/admin/admin-client.ts";
 import { configsOf } from "../../client/admin/config-requests.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
 import { advanceMirrors } from "../../client/admin/mirror-requests.ts";
@@ -15,36 +12,15 @@ import { mirrorStatus } from "../../client/admin/mirror-status.ts";
 import { requestPartitions, requestTopic } from "../../client/admin/topic-requests.ts";
 import { type Committed, commitOffsets, fetchOffsets } from "../../client/group-offsets.ts";
 import type { Connection } from "../../client/network/connection.ts";
-import { RegistryApi } from "../../client/schemas/registry/registry-api.ts";
-import { RegistrySession } from "../../client/schemas/registry/registry-session.ts";
-import { LiveSite, linesOf } from "../harness/live-site.ts";
+import { ClientSite } from "../harness/client-site.ts";
+import { linesOf } from "../harness/live-site.ts";
 
 jest.setTimeout(120_000);
 
 /** A secured cluster with a schema registry, and its admin user's clients. */
-class Side extends LiveSite {
-  running!: Run;
-  admin!: AdminClient;
-  registry!: RegistryApi;
-  #session: RegistrySession | undefined;
-
+class Side extends ClientSite {
   async start(): Promise<void> {
-    this.running = await this.started("--brokers", "1", "--http-port", "0", "--secure", "--schemas");
-    const options = { data: this.folder, isDataNamed: true };
-    this.admin = new AdminClient(await brokerAccess(options));
-    this.#session = new RegistrySession(await registryAccess(options, "--url"));
-    this.registry = new RegistryApi(this.#session);
-  }
-
-  override dispose(): Promise<void> {
-    this.admin?.close();
-    this.#session?.close();
-    return super.dispose();
-  }
-
-  register(subject: string, name: string): Promise<number> {
-    const schema = JSON.stringify({ type: "record", name, fields: [] });
-    return this.registry.register(subject, { schema, schemaType: "AVRO", references: [] });
+    await this.open("--http-port", "0", "--secure", "--schemas");
   }
 
   commit(groupId: string, offset: number, metadata = ""): Promise<void> {

@@ -1,38 +1,18 @@
 import { afterAll, beforeAll, expect, jest, test } from "@jest/globals";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { brokerAccess } from "../../cli/client/broker-access.ts";
-import { registryAccess } from "../../cli/client/registry-access.ts";
-import { AdminClient } from "../../client/admin/admin-client.ts";
 import { failMirrors } from "../../client/admin/mirror-requests.ts";
 import { type MirroredTopic, mirrorStatus } from "../../client/admin/mirror-status.ts";
 import { requestTopic } from "../../client/admin/topic-requests.ts";
 import { RegistryApi } from "../../client/schemas/registry/registry-api.ts";
-import { RegistrySession } from "../../client/schemas/registry/registry-session.ts";
 import { isInShard } from "../../mirror/settings.ts";
-import { LiveSite, linesOf } from "../harness/live-site.ts";
+import { ClientSite } from "../harness/client-site.ts";
+import { linesOf } from "../harness/live-site.ts";
 
 jest.setTimeout(120_000);
 
-class Side extends LiveSite {
-  admin!: AdminClient;
-  session!: RegistrySession;
-
-  async start(): Promise<void> {
-    await this.started("--brokers", "1", "--http-port", "0", "--schemas");
-    const options = { data: this.folder, isDataNamed: true };
-    this.admin = new AdminClient(await brokerAccess(options));
-    this.session = new RegistrySession(await registryAccess(options, "--url"));
-  }
-
-  override dispose(): Promise<void> {
-    this.admin?.close();
-    this.session?.close();
-    return super.dispose();
-  }
-}
-
-const [source, target] = [new Side(), new Side()];
+const UP_OPTIONS = ["--http-port", "0", "--schemas"];
+const [source, target] = [new ClientSite(), new ClientSite()];
 const TOPIC = ["a", "b", "c", "d", "e"].find((topic) => isInShard({ index: 1, count: 2 }, { topic, partition: 0 }))!;
 const SUBJECT = `${TOPIC}-value`;
 let secondShard: Run;
@@ -46,7 +26,7 @@ function startShard(index: number): Run {
 const status = async (): Promise<MirroredTopic | undefined> => (await mirrorStatus(target.admin, [TOPIC]))?.topics[0];
 
 beforeAll(async () => {
-  await Promise.all([source.start(), target.start()]);
+  await Promise.all([source.open(...UP_OPTIONS), target.open(...UP_OPTIONS)]);
   await requestTopic(source.admin, { name: TOPIC, partitions: 1, replicationFactor: 1, configs: {} });
 });
 

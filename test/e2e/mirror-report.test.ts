@@ -2,31 +2,22 @@ import { afterAll, beforeAll, expect, jest, test } from "@jest/globals";
 import { issueId } from "#contract/mirror-report.ts";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { brokerAccess } from "../../cli/client/broker-access.ts";
-import { AdminClient } from "../../client/admin/admin-client.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
 import { mirrorReport } from "../../client/admin/mirror-reports.ts";
 import { advanceMirrors } from "../../client/admin/mirror-requests.ts";
 import { mirrorStatus } from "../../client/admin/mirror-status.ts";
 import { requestTopic } from "../../client/admin/topic-requests.ts";
-import { LiveSite, linesOf, untilCoordinatorIsReady } from "../harness/live-site.ts";
+import { ClientSite } from "../harness/client-site.ts";
+import { linesOf, untilCoordinatorIsReady } from "../harness/live-site.ts";
 
 jest.setTimeout(120_000);
 
-class Side extends LiveSite {
-  admin!: AdminClient;
-
+class Side extends ClientSite {
   async start(topics: Readonly<Record<string, number>>): Promise<void> {
-    await this.started("--brokers", "1");
-    this.admin = new AdminClient(await brokerAccess({ data: this.folder, isDataNamed: true }));
+    await this.open();
     for (const [name, partitions] of Object.entries(topics)) {
       await requestTopic(this.admin, { name, partitions, replicationFactor: 1, configs: {} });
     }
-  }
-
-  override dispose(): Promise<void> {
-    this.admin?.close();
-    return super.dispose();
   }
 }
 

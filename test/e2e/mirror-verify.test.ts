@@ -6,49 +6,26 @@ import type { AclRow } from "#contract/acls.ts";
 import { describeLogDirs } from "#protocol/apis/35-describe-log-dirs.ts";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
-import { brokerAccess } from "../../cli/client/broker-access.ts";
-import { registryAccess } from "../../cli/client/registry-access.ts";
 import { deleteAcl, storeAcls } from "../../client/admin/acl-requests.ts";
-import { AdminClient } from "../../client/admin/admin-client.ts";
 import { alterConfigs } from "../../client/admin/config-requests.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
 import { failMirrors, mirrorTopics } from "../../client/admin/mirror-requests.ts";
 import { mirrorStatus } from "../../client/admin/mirror-status.ts";
 import { requestDeletion, requestPartitions, requestTopic } from "../../client/admin/topic-requests.ts";
-import { RegistryApi } from "../../client/schemas/registry/registry-api.ts";
-import { RegistrySession } from "../../client/schemas/registry/registry-session.ts";
 import { type VerifyResult, verifyMirror } from "../../mirror/verify/verify.ts";
-import { LiveSite, linesOf, untilCoordinatorIsReady } from "../harness/live-site.ts";
+import { ClientSite } from "../harness/client-site.ts";
+import { linesOf, untilCoordinatorIsReady } from "../harness/live-site.ts";
 
 jest.setTimeout(180_000);
 
-class Side extends LiveSite {
-  admin!: AdminClient;
-  registry!: RegistryApi;
-  #session: RegistrySession | undefined;
-
+class Side extends ClientSite {
   async start(): Promise<void> {
-    await this.started("--brokers", "1", "--http-port", "0", "--secure", "--schemas");
-    const options = { data: this.folder, isDataNamed: true };
-    this.admin = new AdminClient(await brokerAccess(options));
-    this.#session = new RegistrySession(await registryAccess(options, "--url"));
-    this.registry = new RegistryApi(this.#session);
-  }
-
-  override dispose(): Promise<void> {
-    this.admin?.close();
-    this.#session?.close();
-    return super.dispose();
+    await this.open("--http-port", "0", "--secure", "--schemas");
   }
 
   async create(name: string, partitions = 1, configs = {}): Promise<void> {
     await requestTopic(this.admin, { name, partitions, replicationFactor: 1, configs });
     await this.admin.createdPartitions(name);
-  }
-
-  register(subject: string, name: string): Promise<number> {
-    const schema = JSON.stringify({ type: "record", name, fields: [] });
-    return this.registry.register(subject, { schema, schemaType: "AVRO", references: [] });
   }
 
   async commit(id: string, offset: bigint): Promise<void> {

@@ -77,7 +77,6 @@ async function transact(topic: string, outcomes: readonly ("commit" | "abort" | 
 }
 
 beforeAll(async () => {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   [sourceRun] = await Promise.all([source.started("--brokers", "1"), target.started("--brokers", "1")]);
   targetAdmin = adminOf(target);
   await create("orders", 3);

@@ -5,6 +5,7 @@ import { brokerId } from "#base/ids.ts";
 import { until } from "#testing/until.ts";
 import { controllerOf } from "../../cli/client/running.ts";
 import { requestController } from "../../cli/local/controller-client.ts";
+import { customResource } from "../harness/custom-resource.ts";
 import { byKey, LiveSite, linesOf } from "../harness/live-site.ts";
 
 jest.setTimeout(180_000);
@@ -13,15 +14,14 @@ const site = new LiveSite();
 afterAll(() => site.dispose());
 
 function fileWith(spec: object): string {
-  const head = { apiVersion: "tidemark.dev/v1alpha1" };
-  const cluster = { ...head, kind: "Cluster", metadata: { name: "large" }, spec: { replicas: 4, ...spec } };
+  const cluster = customResource("Cluster", { name: "large" }, { replicas: 4, ...spec });
   const ofTopic = {
     clusterRef: { name: "large" },
     partitions: 8,
     replicationFactor: 2,
     config: { "min.insync.replicas": "1" },
   };
-  const topic = { ...head, kind: "Topic", metadata: { name: "orders" }, spec: ofTopic };
+  const topic = customResource("Topic", { name: "orders" }, ofTopic);
   const file = path.join(site.folder, "large.yaml");
   writeFileSync(file, `${JSON.stringify(cluster)}\n---\n${JSON.stringify(topic)}\n`);
   return file;

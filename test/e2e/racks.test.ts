@@ -30,7 +30,6 @@ let kafka: Kafka;
 const consumers: Consumer[] = [];
 
 beforeAll(async () => {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   const file = path.join(site.folder, "racks.yaml");
   writeFileSync(file, RESOURCES);
   await site.started("-f", file);

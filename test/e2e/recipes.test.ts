@@ -6,10 +6,10 @@ import path from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, jest, test } from "@jest/globals";
 import { Run } from "#testing/tidemark.ts";
+import { root } from "../harness/root.ts";
 
 jest.setTimeout(120_000);
 
-const root = path.resolve(import.meta.dirname, "../..");
 const cwd = mkdtempSync(path.join(tmpdir(), "recipes-"));
 const env = { ...process.env, PATH: `${path.join(root, "node_modules/.bin")}:${process.env["PATH"]}` };
 const page = readFileSync(path.join(root, "docs/how-to/recipes.md"), "utf8");

@@ -4,6 +4,7 @@ import { afterAll, expect, test } from "@jest/globals";
 import { stringify } from "yaml";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
+import { customResource } from "../harness/custom-resource.ts";
 import { byKey, linesOf, LiveSite } from "../harness/live-site.ts";
 
 const site = new LiveSite();
@@ -22,7 +23,7 @@ function declare(spec: object, annotations: object = {}): void {
 function declareWide(replicas: number, config: object): void {
   declare({ replicas });
   const spec = { clusterRef: { name: "shop" }, replicationFactor: replicas, config };
-  const topic = { apiVersion: "tidemark.dev/v1alpha1", kind: "Topic", metadata: { name: "wide" }, spec };
+  const topic = customResource("Topic", { name: "wide" }, spec);
   appendFileSync(file, `---\n${stringify(topic)}`);
 }
 

@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
+import { withAdmin } from "../harness/clients/with-admin.ts";
 import { LiveSite } from "../harness/live-site.ts";
 import { everythingShown, leaks, secretsIn } from "./secret-search.ts";
 
@@ -20,7 +21,6 @@ spec:
 let site: LiveSite;
 
 beforeEach(() => {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   site = new LiveSite();
 });
 afterEach(() => site.dispose());
@@ -28,13 +28,8 @@ afterEach(() => site.dispose());
 const topicsSeenBy = async (username: string, password: string): Promise<string[]> => {
   const sasl = { mechanism: "scram-sha-512", username, password } as const;
   const brokers = site.clusterFile().bootstrap.split(",");
-  const admin = new Kafka({ brokers, sasl, logLevel: logLevel.NOTHING, retry: { retries: 0 } }).admin();
-  try {
-    await admin.connect();
-    return await admin.listTopics();
-  } finally {
-    await admin.disconnect();
-  }
+  const kafka = new Kafka({ brokers, sasl, logLevel: logLevel.NOTHING, retry: { retries: 0 } });
+  return await withAdmin(kafka, (admin) => admin.listTopics());
 };
 
 test("on a closed cluster commands log in by themselves, and users may do what ACLs allow", async () => {

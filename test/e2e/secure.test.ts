@@ -16,7 +16,6 @@ jest.setTimeout(240_000);
 let site: LiveSite;
 
 beforeEach(() => {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   site = new LiveSite();
 });
 afterEach(() => site.dispose());

@@ -14,11 +14,7 @@ const schemaOf = (...names: string[]) =>
 const ids: number[] = [];
 let primaryRun: Run;
 
-async function succeeds(site: LiveSite, ...args: string[]): Promise<string> {
-  const { code, out, err } = await site.told(...args);
-  expect(code === 0 ? "" : `${args.join(" ")}: ${out}${err}`).toBe("");
-  return out;
-}
+const succeeds = (site: LiveSite, ...args: string[]): Promise<string> => site.command(args);
 
 function registry(site: LiveSite, route: string, body?: object): Promise<{ id: number; schema: string }> {
   const post = body && { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };

@@ -4,6 +4,7 @@ import path from "node:path";
 import { afterAll, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
 import { SCRATCH_DIRECTORY } from "../../broker/remote/scratch-directory.ts";
+import { customResource } from "../harness/custom-resource.ts";
 import { LiveSite } from "../harness/live-site.ts";
 
 const KEYS = 1000;
@@ -26,7 +27,7 @@ test("a broker's worker thread compacts a tiered topic in the store, and the res
     "remote.log.segment.ms": "1000",
   };
   const spec = { replicas: 1, config };
-  const cluster = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: "local" }, spec };
+  const cluster = customResource("Cluster", { name: "local" }, spec);
   const clusterFile = path.join(root, "cluster.yaml");
   writeFileSync(clusterFile, JSON.stringify(cluster));
   const up = await site.started("-f", clusterFile, "--store", path.join(root, "store"));

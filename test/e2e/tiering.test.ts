@@ -4,6 +4,7 @@ import path from "node:path";
 import { afterAll, afterEach, beforeAll, expect, jest, test } from "@jest/globals";
 import { openObjectStore } from "#adapters/object-store/open-store.ts";
 import { until } from "#testing/until.ts";
+import { customResource } from "../harness/custom-resource.ts";
 import { type S3Server, STORE_ENV } from "../harness/object-store/s3-server.ts";
 import { startTestServer } from "../harness/object-store/test-server.ts";
 import { LiveSite } from "../harness/live-site.ts";
@@ -25,7 +26,7 @@ let sites: LiveSite[] = [];
 beforeAll(async () => {
   Object.assign(process.env, STORE_ENV);
   const spec = { replicas: 3, config };
-  const cluster = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: "local" }, spec };
+  const cluster = customResource("Cluster", { name: "local" }, spec);
   writeFileSync(clusterFile, JSON.stringify(cluster));
   server = await startTestServer(path.join(root, "server"));
 }, 300_000);

@@ -14,7 +14,6 @@ const producers: Producer[] = [];
 let kafka: Kafka;
 
 beforeAll(async () => {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   await site.started("--brokers", "1");
   kafka = new Kafka({ brokers: site.clusterFile().bootstrap.split(","), logLevel: logLevel.NOTHING });
   await site.json("topics", "create", TOPIC, "--partitions", "2");

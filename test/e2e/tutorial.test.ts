@@ -5,8 +5,8 @@ import { describe, expect, test } from "@jest/globals";
 import { parse, parseAllDocuments } from "yaml";
 import { steps } from "../../tools/kind.ts";
 import { program } from "../../cli/program.ts";
+import { root } from "../harness/root.ts";
 
-const root = path.resolve(import.meta.dirname, "../..");
 const read = (file: string): string => readFileSync(path.join(root, file), "utf8");
 const [, laptop = "", kubernetes = ""] = read("docs/get-started/tutorial.md").split(/^## .*\n/m);
 

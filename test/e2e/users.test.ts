@@ -2,6 +2,7 @@ import { readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
+import { withAdmin } from "../harness/clients/with-admin.ts";
 import { LiveSite } from "../harness/live-site.ts";
 
 jest.setTimeout(240_000);
@@ -9,7 +10,6 @@ jest.setTimeout(240_000);
 let site: LiveSite;
 
 beforeEach(() => {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   site = new LiveSite();
 });
 afterEach(() => site.dispose());
@@ -21,13 +21,8 @@ const mounted = (file: string): string =>
 const topicsSeenWith = async (password: string): Promise<string[]> => {
   const sasl = { mechanism: "scram-sha-256", username: mounted("username"), password } as const;
   const brokers = mounted("bootstrap.servers").split(",");
-  const admin = new Kafka({ brokers, sasl, logLevel: logLevel.NOTHING, retry: { retries: 0 } }).admin();
-  try {
-    await admin.connect();
-    return await admin.listTopics();
-  } finally {
-    await admin.disconnect();
-  }
+  const kafka = new Kafka({ brokers, sasl, logLevel: logLevel.NOTHING, retry: { retries: 0 } });
+  return await withAdmin(kafka, (admin) => admin.listTopics());
 };
 
 test("the User of a file has its rights and a folder to connect with, and keeps both over a restart", async () => {

@@ -8,12 +8,12 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { build } from "esbuild";
+import { root } from "../harness/root.ts";
 import { installJazzer } from "./jazzer-install.ts";
 import { withSelector } from "./selector.ts";
 import { GROUPS } from "./targets.ts";
 
-const ROOT = path.resolve(import.meta.dirname, "..", "..");
-const CACHE = path.join(ROOT, ".cache", "fuzz");
+const CACHE = path.join(root, ".cache", "fuzz");
 const BUNDLE = path.join(CACHE, "bundle", "fuzzed.mjs");
 const INPUT_MS_MAX = 20_000;
 /** Lines of libFuzzer that report progress, and no finding. */

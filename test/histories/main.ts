@@ -9,7 +9,7 @@ import path from "node:path";
 import { parseArgs } from "node:util";
 import { Cluster } from "../harness/clients/cluster.ts";
 import { franzGo } from "../harness/clients/installers.ts";
-import { killStarted } from "../harness/program.ts";
+import { cleanUpAtExit } from "../harness/exit.ts";
 import { SeededRandom } from "../harness/random.ts";
 import { clientFaults, processFaults, strike } from "../harness/histories/faults.ts";
 import { CONFIG, judge, PARTITIONS, print, record, TOPIC } from "../harness/histories/workload.ts";
@@ -46,8 +46,7 @@ async function main(): Promise<void> {
   throw new Error(`the history is in ${file}`);
 }
 
-process.once("exit", killStarted);
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(1));
+cleanUpAtExit();
 try {
   await main();
   process.exit(0);

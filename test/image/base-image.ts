@@ -15,8 +15,8 @@ import { architecturesOf } from "../../tools/image/builders.ts";
 import { print, run } from "../../tools/image/commands.ts";
 import { downloadDebianPackages } from "../../tools/image/cross-files.ts";
 import { TOOL_PACKAGES } from "../../tools/image/dev/tools.ts";
+import { root } from "../harness/root.ts";
 
-const root = path.resolve(import.meta.dirname, "..", "..");
 const APT_CONFIG = "./etc/apt/apt.conf.d/99offline";
 
 /** A minimal Debian as a tar file. It takes minutes to create, so it is cached. */

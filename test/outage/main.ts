@@ -2,10 +2,9 @@
  * Tests librdkafka and the Java client against brokers that have no controller (docs/adr/0082). Needs root, because the
  * brokers run in network namespaces. Arguments select scenarios.
  */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import path from "node:path";
 import { Kafka, logLevel } from "kafkajs";
+import { scratchDirectory } from "../harness/exit.ts";
 import { startOnIslands } from "../harness/systems/island-system.ts";
 import { java, python } from "../harness/clients/installers.ts";
 import { killStarted } from "../harness/program.ts";
@@ -44,10 +43,5 @@ async function main(directory: string, selected: readonly string[]): Promise<num
   return 0;
 }
 
-const scratch = mkdtempSync(path.join(tmpdir(), "tidemark-conformance-"));
-process.once("exit", () => {
-  killStarted();
-  rmSync(scratch, { recursive: true, force: true, maxRetries: 5 });
-});
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => process.exit(1));
+const scratch = scratchDirectory();
 process.exit(await main(scratch, process.argv.slice(2)));

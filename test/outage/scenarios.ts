@@ -33,11 +33,8 @@ async function metricOf({ islands }: IslandCluster, name: string): Promise<numbe
   return Number(new RegExp(`^${name} (\\d+)$`, "m").exec(page)![1]);
 }
 
-async function valuesOf(cluster: IslandCluster, topic: string): Promise<string[]> {
-  const run = new Run(["consume", topic, "--bootstrap", addressOf(cluster, FOLLOWERS[0])]);
-  if ((await run.exit()) !== 0) throw new Error(`cannot read ${topic}: ${run.err}`);
-  return run.out.split("\n").slice(0, -1);
-}
+const valuesOf = (cluster: IslandCluster, topic: string): Promise<string[]> =>
+  new Run(["consume", topic, "--bootstrap", addressOf(cluster, FOLLOWERS[0])]).lines();
 
 /** Creates a topic for each client, with the client's name. */
 async function driversOf({ cluster, admin, clients }: Scene): Promise<{ name: string; driver: Driver }[]> {

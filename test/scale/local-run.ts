@@ -13,10 +13,10 @@ import { until } from "../harness/kubernetes/shell.ts";
 import { buildOperator, HOST } from "../harness/played-cluster/operator-process.ts";
 import { PlayedBroker } from "../harness/played-cluster/played-broker.ts";
 import { createTopics } from "../harness/played-cluster/played-topics.ts";
+import { root } from "../harness/root.ts";
 import type { Figure } from "./runs.ts";
 import { SharedImage } from "../harness/played-cluster/shared-image.ts";
 
-const ROOT = path.join(import.meta.dirname, "../..");
 const BROKERS = 100;
 const SHAPE = { topics: 10_000, partitionsEach: 10 };
 const WAIT = { stepMs: 20, limitMs: 180_000 };
@@ -98,9 +98,9 @@ async function* measure({ controller, broker, isServing, played, metadata }: Sit
 
 /** The controller of `tidemark up` with played brokers, and one real broker that holds the metadata of them all. */
 export async function performLocally(onFigure: (figure: Figure) => void): Promise<void> {
-  mkdirSync(path.join(ROOT, ".cache/scale"), { recursive: true });
-  const folder = mkdtempSync(path.join(ROOT, ".cache/scale/local-"));
-  await buildOperator({ root: ROOT, folder });
+  mkdirSync(path.join(root, ".cache/scale"), { recursive: true });
+  const folder = mkdtempSync(path.join(root, ".cache/scale/local-"));
+  await buildOperator({ root, folder });
   const token = nodeRandom.id();
   writeFileSync(path.join(folder, "token"), token, { mode: 0o600 });
   const [port = 0, brokerPort = 0] = await freePorts(HOST, 2);

@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { KubernetesObject } from "../../operator/ports/kubernetes.ts";
+import { customResource } from "../harness/custom-resource.ts";
 import { until } from "../harness/kubernetes/shell.ts";
 import type { ControlPlane } from "../harness/played-cluster/control-plane.ts";
 
@@ -29,12 +30,7 @@ export async function writtenBytes(plane: ControlPlane, namespace: string, act: 
   try {
     await act();
     const spec = { kind: "Rows", controllerEpoch: 0, sequence: 0, writer: "nobody", data: "" };
-    await plane.create(shards, {
-      apiVersion: "tidemark.dev/v1alpha1",
-      kind: "MetadataShard",
-      metadata: { name },
-      spec,
-    });
+    await plane.create(shards, customResource("MetadataShard", { name }, spec));
     await until("the watch has shown every write", () => hasSeenEnd, { limitMs: LIMIT_MS });
     return sizeBytes;
   } finally {

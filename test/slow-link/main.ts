@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { releasedCheckout } from "#testing/checkout.ts";
 import { isOnPath, requirePrograms } from "#testing/system-packages.ts";
+import { cleanUpAtExit } from "../harness/exit.ts";
 import { root } from "../harness/root.ts";
 import { requiredJars } from "../harness/systems/jars.ts";
 import { NEWEST_RELEASE } from "../harness/releases.ts";
@@ -83,7 +84,7 @@ async function compare({ systems, clients, faults }: Selection): Promise<string[
   return [...failedTrials, ...failuresIn(results)];
 }
 
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => process.exit(1));
+cleanUpAtExit();
 try {
   const selection = selectionOf(process.argv.slice(2));
   requirePrerequisites(selection);

@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { inspect, parseArgs } from "node:util";
 import { Semaphore } from "#base/semaphore.ts";
+import { cleanUpAtExit } from "../harness/exit.ts";
 import { startCluster } from "./cluster/subject.ts";
 import { describeGrowth, isLeak, type Sample } from "./growth.ts";
 import { startOperator } from "./operator/subject.ts";
@@ -58,7 +59,7 @@ async function main(): Promise<boolean> {
   return (await Promise.all(names.map((name) => soak(name, minutes)))).every(Boolean);
 }
 
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => process.exit(1));
+cleanUpAtExit();
 try {
   process.exit((await main()) ? 0 : 1);
 } catch (error) {

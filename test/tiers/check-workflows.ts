@@ -2,8 +2,7 @@
 import path from "node:path";
 import { print, run, runTarget } from "../../tools/image/commands.ts";
 import { installFromConda } from "../harness/kubernetes/from-conda.ts";
-
-const root = path.resolve(import.meta.dirname, "..", "..");
+import { root } from "../harness/root.ts";
 
 await runTarget("workflows", async () => {
   const directory = path.join(root, ".cache", "actionlint");

@@ -7,13 +7,13 @@ import path from "node:path";
 import { parseArgs } from "node:util";
 import { isOnPath, requirePrograms } from "#testing/system-packages.ts";
 import { installFromConda } from "../harness/kubernetes/from-conda.ts";
+import { root } from "../harness/root.ts";
 import { ci } from "./ci.ts";
 import { firstSeedOf, nightlyParts } from "./nightly.ts";
 import { hasPassed, reportOf, type SuiteResult } from "./report.ts";
 import type { Suite } from "./step.ts";
 import { runSteps, secondsSince } from "./suite-run.ts";
 
-const root = path.resolve(import.meta.dirname, "..", "..");
 /** Only a hang reaches this limit. */
 const STEP_LIMIT_MS = 60 * 60_000;
 /** make reads these from the environment too. They would change what a step checks, unlike its printed command. */

@@ -34,6 +34,11 @@ export class Site {
     return run;
   }
 
+  /** The output of a command for this data directory. @throws Error unless it exits with 0. */
+  command(args: readonly string[], input?: string): Promise<string> {
+    return this.run([...args, "--data", this.folder], input).success();
+  }
+
   up(...args: string[]): Run {
     return this.run(["up", "--data", this.folder, "--port", "0", ...args]);
   }

@@ -6,9 +6,10 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { requirePrograms } from "#testing/system-packages.ts";
+import { cleanUpAtExit } from "../../harness/exit.ts";
 import { root } from "../../harness/root.ts";
 import { requiredJars } from "../../harness/systems/jars.ts";
-import { killStarted, Program } from "../../harness/program.ts";
+import { Program } from "../../harness/program.ts";
 import { installDriver, TRIAL_MS_MAX } from "../../harness/client-trials/driver.ts";
 import { inNamespace } from "../../harness/client-trials/link.ts";
 import { failuresOf, isDisturbed, type Observations, reportOf } from "./evaluation.ts";
@@ -72,8 +73,7 @@ async function main(): Promise<boolean> {
   return failed.length === 0;
 }
 
-process.once("exit", killStarted);
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => process.exit(1));
+cleanUpAtExit();
 try {
   process.exit((await main()) ? 0 : 1);
 } catch (error) {

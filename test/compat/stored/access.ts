@@ -7,9 +7,7 @@ export const PASSWORD = "alice in 2026";
 export async function accessOf(site: Site): Promise<Record<string, unknown>> {
   const listed: Record<string, unknown> = {};
   for (const what of ["users", "acls", "quotas"]) {
-    const { code, out, err } = await site.run([what, "list", "--output", "json", "--data", site.folder]).told();
-    if (code !== 0) throw new Error(`tidemark ${what} list ended with ${code}: ${err}`);
-    listed[what] = JSON.parse(out);
+    listed[what] = JSON.parse(await site.command([what, "list", "--output", "json"]));
   }
   return listed;
 }

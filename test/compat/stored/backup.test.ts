@@ -1,6 +1,6 @@
-import { execFileSync } from "node:child_process";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { LiveSite } from "../../harness/live-site.ts";
+import { unpack } from "./archive.ts";
 import { GROUP, LINES, PIN, RESTORED_TOPIC, TIERED_TOPIC, TOPIC } from "./backup.ts";
 import { CLUSTER_WRITERS, fixtureOf, STORE_WRITERS } from "./fixtures.ts";
 
@@ -15,7 +15,7 @@ afterEach(() => Promise.all([site.dispose(), store.dispose()]));
 const writers = STORE_WRITERS.filter((writer) => CLUSTER_WRITERS.includes(writer));
 
 test.each(writers)("written by %s: a backup verifies, and restores records and all state", async (writer) => {
-  execFileSync("tar", ["-xzf", fixtureOf(writer, "backup.tar.gz"), "-C", store.folder]);
+  unpack(fixtureOf(writer, "backup.tar.gz"), store);
   const verified = await store.run(["backup", "verify", "--store", store.folder, "--point", PIN]).told();
   expect(verified).toMatchObject({ code: 0, err: "" });
 

@@ -1,4 +1,3 @@
-import { execFileSync } from "node:child_process";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { describeMirroredGroups } from "#protocol/apis/32055-describe-mirrored-groups.ts";
 import { until } from "#testing/until.ts";
@@ -6,6 +5,7 @@ import type { AdminClient } from "../../../client/admin/admin-client.ts";
 import { mirrorStatus } from "../../../client/admin/mirror-status.ts";
 import { LiveSite } from "../../harness/live-site.ts";
 import { withAdminOf } from "../clients.ts";
+import { unpack } from "./archive.ts";
 import { CUTOVER_OPTIONS, GAP, GROUPS, RECORDS, STALLED, TOPICS } from "./cutover.ts";
 import { fixtureOf } from "./fixtures.ts";
 
@@ -15,9 +15,6 @@ beforeEach(() => {
   [site, store] = [new LiveSite(), new LiveSite()];
 });
 afterEach(() => Promise.all([site.dispose(), store.dispose()]));
-
-const unpack = (name: string, { folder }: LiveSite): unknown =>
-  execFileSync("tar", ["-xzf", fixtureOf("4fb9bcd", name), "-C", folder]);
 
 async function expectContent(admin: AdminClient): Promise<void> {
   for (const topic of Object.values(TOPICS)) expect(await site.consume(topic)).toEqual(RECORDS);
@@ -42,13 +39,13 @@ async function expectContent(admin: AdminClient): Promise<void> {
 }
 
 test("a data directory of 0.5.0 opens with the mirror's group marks, stall, gaps and accepted issues", async () => {
-  unpack("cutover.tar.gz", site);
+  unpack(fixtureOf("4fb9bcd", "cutover.tar.gz"), site);
   await site.started(...CUTOVER_OPTIONS);
   await withAdminOf(site.folder, expectContent);
 });
 
 test("a backup of 0.5.0 restores the mirror's group marks, stall, gaps and accepted issues", async () => {
-  unpack("cutover-backup.tar.gz", store);
+  unpack(fixtureOf("4fb9bcd", "cutover-backup.tar.gz"), store);
   await site.started(...CUTOVER_OPTIONS, "--restore", store.folder);
   await withAdminOf(site.folder, expectContent);
 });

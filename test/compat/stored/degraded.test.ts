@@ -1,7 +1,7 @@
-import { execFileSync } from "node:child_process";
 import { afterAll, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
 import { LiveSite } from "../../harness/live-site.ts";
+import { unpack } from "./archive.ts";
 import { fixtureOf } from "./fixtures.ts";
 import { storedStateOf } from "./stored-state.ts";
 
@@ -15,7 +15,7 @@ async function storedRows(): Promise<object> {
 }
 
 test("a cluster of 0.5.0 recovers from a known loss, a surplus replica and a copy that was declared lost", async () => {
-  execFileSync("tar", ["-xzf", fixtureOf("4fb9bcd", "degraded.tar.gz"), "-C", site.folder]);
+  unpack(fixtureOf("4fb9bcd", "degraded.tar.gz"), site);
   expect(await storedRows()).toMatchObject({
     lossy: [{ knownLoss: { keptEnd: 1 } }],
     cancelled: [{ surplus: [0], surplusEpoch: expect.any(Number) }],

@@ -1,7 +1,7 @@
-import { execFileSync } from "node:child_process";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
 import { LiveSite } from "../../harness/live-site.ts";
+import { unpack } from "./archive.ts";
 import { DEMOTED, DEMOTED_OPTIONS, RECORDS } from "./demoted.ts";
 import { fixtureOf } from "./fixtures.ts";
 import { storedStateOf } from "./stored-state.ts";
@@ -13,9 +13,6 @@ beforeEach(() => {
 });
 afterEach(() => Promise.all([site.dispose(), store.dispose()]));
 
-const unpack = (name: string, { folder }: LiveSite): unknown =>
-  execFileSync("tar", ["-xzf", fixtureOf("4770da8", name), "-C", folder]);
-
 /** The reason for the demotion of each broker, by broker id. */
 async function demotionReasons(): Promise<(string | undefined)[]> {
   const { brokers } = await site.status();
@@ -23,7 +20,7 @@ async function demotionReasons(): Promise<(string | undefined)[]> {
 }
 
 test("a data directory of 0.6.0 keeps its demotions and healsByDefault, and its brokers can rejoin", async () => {
-  unpack("demoted.tar.gz", site);
+  unpack(fixtureOf("4770da8", "demoted.tar.gz"), site);
   expect((await storedStateOf(site.folder)).history.healsByDefault).toBe(true);
 
   const up = await site.started(...DEMOTED_OPTIONS);
@@ -41,7 +38,7 @@ test("a data directory of 0.6.0 keeps its demotions and healsByDefault, and its 
 });
 
 test("a backup that 0.6.0 wrote during demotions restores every record, on brokers that are not demoted", async () => {
-  unpack("demoted-backup.tar.gz", store);
+  unpack(fixtureOf("4770da8", "demoted-backup.tar.gz"), store);
   const up = await site.started(...DEMOTED_OPTIONS, "--restore", store.folder);
   expect(await site.consume("orders")).toEqual(Object.values(RECORDS));
   expect(await demotionReasons()).toEqual([undefined, undefined, undefined, undefined]);

@@ -1,8 +1,8 @@
-import { execFileSync } from "node:child_process";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
 import { LiveSite } from "../../harness/live-site.ts";
 import { askCoordinator, GroupMember } from "../group-member.ts";
+import { unpack } from "./archive.ts";
 import { CLUSTER_WRITERS, fixtureOf } from "./fixtures.ts";
 import { CONSUMERS, SETTING, SHARE_OFFSETS, SHARERS, TOPIC } from "./grouped.ts";
 
@@ -15,7 +15,7 @@ afterEach(() => site.dispose());
 test.each(CLUSTER_WRITERS)(
   "written by %s: groups of both kinds open with their settings, members and offsets",
   async (writer) => {
-    execFileSync("tar", ["-xzf", fixtureOf(writer, "grouped.tar.gz"), "-C", site.folder]);
+    unpack(fixtureOf(writer, "grouped.tar.gz"), site);
     await site.started("--brokers", "1");
     const [key, value] = SETTING.split("=");
     expect(await site.json("configs", "show", "--group", CONSUMERS)).toMatchObject([{ key, value, source: "group" }]);

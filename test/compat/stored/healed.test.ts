@@ -1,4 +1,3 @@
-import { execFileSync } from "node:child_process";
 import path from "node:path";
 import { afterAll, expect, test } from "@jest/globals";
 import { NodeDisk } from "#adapters/node-disk.ts";
@@ -6,6 +5,7 @@ import { until } from "#testing/until.ts";
 import { judgeDirectory } from "../../../broker/storage/directory/decide/judgement.ts";
 import { readDirectoryFiles } from "../../../broker/storage/directory/directory-files.ts";
 import { byKey, LiveSite } from "../../harness/live-site.ts";
+import { unpack } from "./archive.ts";
 import { fixtureOf } from "./fixtures.ts";
 import { ORDERS, ORIGINAL_REPLICAS, TRUNCATED } from "./healed.ts";
 
@@ -18,7 +18,7 @@ async function replicasOfOrders(): Promise<string> {
 }
 
 test("a killed cluster of 0.3.0 keeps its synced ends, its set-aside records and its healed partitions", async () => {
-  execFileSync("tar", ["-xzf", fixtureOf("89f553c", "healed.tar.gz"), "-C", site.folder]);
+  unpack(fixtureOf("89f553c", "healed.tar.gz"), site);
   const { checkpoints } = judgeDirectory(await readDirectoryFiles(new NodeDisk(path.join(site.folder, "broker-0"))));
   expect([...checkpoints.values()].some(({ syncedEnd = 0, recoveryPoint }) => syncedEnd > recoveryPoint)).toBe(true);
 

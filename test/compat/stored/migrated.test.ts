@@ -1,4 +1,3 @@
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
@@ -6,6 +5,7 @@ import { mirrorStatus } from "../../../client/admin/mirror-status.ts";
 import type { RegistryApi } from "../../../client/schemas/registry/registry-api.ts";
 import { LiveSite } from "../../harness/live-site.ts";
 import { appendToMirror, withAdminOf, withRegistryOf } from "../clients.ts";
+import { unpack } from "./archive.ts";
 import { fixtureOf } from "./fixtures.ts";
 import { ENCODED, LEVEL, MIRRORED, PROMOTED, SCHEMAS, SOFT_DELETED, UP_OPTIONS } from "./migrated.ts";
 
@@ -17,9 +17,6 @@ beforeEach(() => {
   [site, store] = [new LiveSite(), new LiveSite()];
 });
 afterEach(() => Promise.all([site.dispose(), store.dispose()]));
-
-const unpack = (name: string, { folder }: LiveSite): unknown =>
-  execFileSync("tar", ["-xzf", fixtureOf("dcda1dd", name), "-C", folder]);
 
 const produce = (topic: string) => site.run(["produce", topic, "--data", site.folder], "new\n").told();
 
@@ -74,14 +71,14 @@ async function expectContent(): Promise<number> {
 }
 
 test("a data directory of 0.4.0 opens with its schemas, its mirrored topic and its promoted topic", async () => {
-  unpack("migrated.tar.gz", site);
+  unpack(fixtureOf("dcda1dd", "migrated.tar.gz"), site);
   expect(readFileSync(path.join(site.folder, "controller", "journal")).includes('"format":9')).toBe(true);
   await site.started(...UP_OPTIONS);
   expect(await expectContent()).toBe(SCHEMAS.length + 1);
 });
 
 test("a backup of 0.4.0 restores its schemas, its mirrored topic and its promoted topic", async () => {
-  unpack("migrated-backup.tar.gz", store);
+  unpack(fixtureOf("dcda1dd", "migrated-backup.tar.gz"), store);
   await site.started(...UP_OPTIONS, "--restore", store.folder);
   // The backed-up cluster may have issued further ids, so new ids follow from the clock.
   expect(await expectContent()).toBeGreaterThan(100_000_000);

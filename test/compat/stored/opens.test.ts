@@ -1,5 +1,4 @@
 import { judgeDirectory } from "../../../broker/storage/directory/decide/judgement.ts";
-import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { afterEach, describe, expect, test } from "@jest/globals";
@@ -17,6 +16,7 @@ import { defaultLogConfig } from "../../../broker/storage/log-config.ts";
 import type { PartitionLog } from "../../../broker/storage/partition-log.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { LiveSite } from "../../harness/live-site.ts";
+import { unpack } from "./archive.ts";
 import { BATCH_RECORDS, type Stored, type StoredProducer, worldOf } from "./world.ts";
 
 const OUT_OF_ORDER = { kind: "refused", errorCode: 45 };
@@ -29,7 +29,7 @@ afterEach(async () => {
 function copyOf(name: string): LiveSite {
   const site = new LiveSite();
   sites.push(site);
-  execFileSync("tar", ["-xzf", path.join(import.meta.dirname, `${name}.tar.gz`), "-C", site.folder]);
+  unpack(path.join(import.meta.dirname, `${name}.tar.gz`), site);
   return site;
 }
 

@@ -1,4 +1,3 @@
-import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterEach, expect, test } from "@jest/globals";
@@ -10,6 +9,7 @@ import type { ShardObject } from "../../../operator/adapters/kubernetes/shard-ob
 import { ShardStore } from "../../../operator/adapters/kubernetes/shard-store.ts";
 import { FakeApi, FakeShardObjects } from "../../../operator/adapters/kubernetes/testing/fake-shard-objects.ts";
 import { accessOf, PASSWORD } from "./access.ts";
+import { unpack } from "./archive.ts";
 import { CLUSTER_WRITERS, fixtureOf, type Writer, WRITERS } from "./fixtures.ts";
 
 const at = (name: string): string => path.join(import.meta.dirname, name);
@@ -34,7 +34,7 @@ test.each(CLUSTER_WRITERS)(
   "written by %s: a secured cluster opens with users, passwords, ACLs and quotas",
   async (writer) => {
     site = new Site();
-    execFileSync("tar", ["-xzf", fixtureOf(writer, "secured.tar.gz"), "-C", site.folder]);
+    unpack(fixtureOf(writer, "secured.tar.gz"), site);
     await site.up("-f", at("secured.yaml")).ready();
     expect(await accessOf(site)).toEqual(storedBy(writer).access);
     const seen = await seenBy("alice", PASSWORD);

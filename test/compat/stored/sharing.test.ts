@@ -1,7 +1,7 @@
-import { execFileSync } from "node:child_process";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
 import { LiveSite } from "../../harness/live-site.ts";
+import { unpack } from "./archive.ts";
 import { CLUSTER_WRITERS, fixtureOf } from "./fixtures.ts";
 import { Packer } from "./sharing.ts";
 
@@ -14,7 +14,7 @@ afterEach(() => site.dispose());
 test.each(CLUSTER_WRITERS)(
   "written by %s: a share group goes on where it was left: what was finished does not come again, and the rest does",
   async (writer) => {
-    execFileSync("tar", ["-xzf", fixtureOf(writer, "sharing.tar.gz"), "-C", site.folder]);
+    unpack(fixtureOf(writer, "sharing.tar.gz"), site);
     await site.started("--brokers", "1");
     const packer = new Packer(site.clusterFile().brokers[0]!.kafka);
     await until(async () => (await packer.progress())?.startOffset === 2);

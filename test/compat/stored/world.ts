@@ -52,11 +52,7 @@ export interface Stored {
 /** Compaction goes on after a copy was made: of each key the newest record is what has to be there. */
 export const COMPACTED = "compacted";
 
-async function printed(site: Site, ...args: string[]): Promise<string> {
-  const { code, out, err } = await site.run([...args, "--data", site.folder]).told();
-  if (code !== 0) throw new Error(`tidemark ${args.join(" ")} ended with ${code}: ${err}`);
-  return out;
-}
+const printed = (site: Site, ...args: string[]): Promise<string> => site.command(args);
 
 async function configOf(site: Site, ...of: string[]): Promise<Record<string, string>> {
   const found = JSON.parse(await printed(site, "configs", "show", ...of, "--output", "json")) as object[];

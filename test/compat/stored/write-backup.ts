@@ -14,10 +14,7 @@ import { GROUP, LINES, OPEN_ID, PIN, RESTORED_TOPIC, TIERED_TOPIC, TOPIC } from 
 const site = new LiveSite();
 const storeSite = new LiveSite();
 
-async function run(...args: string[]): Promise<void> {
-  const { code, err } = await site.told(...args);
-  if (code !== 0) throw new Error(`tidemark ${args.join(" ")} ended with ${code}: ${err}`);
-}
+const run = (...args: string[]): Promise<string> => site.command(args);
 
 const count = (part: string): number =>
   readdirSync(storeSite.folder, { recursive: true, withFileTypes: true }).filter(
@@ -25,7 +22,6 @@ const count = (part: string): number =>
   ).length;
 
 try {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   const up = await site.started("--brokers", "1", "--store", storeSite.folder, "--backup", "--backup-interval", "1s");
   await run("configs", "set", "remote.log.segment.bytes=2048", "--broker", "all");
   await run("topics", "create", TOPIC, "--partitions", "1", "--config", "retention.ms=3600000");

@@ -24,11 +24,6 @@ const HERE = import.meta.dirname;
 const TARGET = path.join(HERE, process.argv[2] ?? "");
 const CODECS = ["none", "gzip", "snappy", "lz4", "zstd"];
 const site = new Site();
-const run = async (args: string[], input?: string): Promise<string> => {
-  const { code, out, err } = await site.run([...args, "--data", site.folder], input).told();
-  if (code !== 0) throw new Error(`tidemark ${args.join(" ")} ended with ${code}: ${err}`);
-  return out;
-};
 const start = async (): Promise<Run> => {
   const up = site.up("-f", path.join(HERE, "cluster.yaml"));
   await up.ready();
@@ -47,7 +42,7 @@ async function writeCodecs(round: string): Promise<void> {
     );
     const encoding = ["--format", "json", "--key-encoding", "base64", "--value-encoding", "base64"];
     const args = ["produce", "codecs", "--compression", codec, "--header", `codec=${codec}`, ...encoding];
-    await run(args, `${lines.join("\n")}\n`);
+    await site.command(args, `${lines.join("\n")}\n`);
   }
 }
 
@@ -56,7 +51,7 @@ async function writeCompacted(round: number): Promise<void> {
   const lines = Array.from({ length: 60 }, (_, n) =>
     JSON.stringify({ key: `k${n % 20}`, value: n >= 50 && round === 0 ? null : `${round}.${n}` }),
   );
-  await run(["produce", COMPACTED, "--format", "json"], `${lines.join("\n")}\n`);
+  await site.command(["produce", COMPACTED, "--format", "json"], `${lines.join("\n")}\n`);
 }
 
 async function whenCompacted(): Promise<void> {
@@ -91,7 +86,7 @@ async function writeProducer(count: number): Promise<StoredProducer> {
 }
 
 async function leaderOf(topic: string): Promise<{ host: string; port: number }> {
-  const shown = JSON.parse(await run(["topics", "show", topic, "--output", "json"])) as {
+  const shown = JSON.parse(await site.command(["topics", "show", topic, "--output", "json"])) as {
     partitions: { leader: number }[];
   };
   const [host = "", port = ""] = (site.clusterFile().brokers[shown.partitions[0]?.leader ?? 0]?.kafka ?? "").split(":");
@@ -114,12 +109,12 @@ async function makeTopics(): Promise<void> {
     await admin.createTopics({ topics: [{ topic, numPartitions, replicationFactor: 3, configEntries }] });
   }
   await admin.disconnect();
-  await run(["configs", "set", "log.cleaner.backoff.ms=200", "--broker", "all"]);
-  await run(["configs", "set", "max.connections=500", "--broker", "1"]);
+  await site.command(["configs", "set", "log.cleaner.backoff.ms=200", "--broker", "all"]);
+  await site.command(["configs", "set", "max.connections=500", "--broker", "1"]);
 }
 
 async function deleteAndCommit(round: number): Promise<void> {
-  await run(
+  await site.command(
     ["produce", "trimmed", "--partition", "0"],
     `${Array.from({ length: 20 }, (_, n) => `${round}.${n}`).join("\n")}\n`,
   );
@@ -131,7 +126,7 @@ async function deleteAndCommit(round: number): Promise<void> {
   await admin.setOffsets({ groupId: `only-${round}`, topic: "trimmed", partitions: [{ partition: 0, offset: "9" }] });
   await admin.disconnect();
   await until(() => isCommittedWithMetadata(round));
-  await run(["consume", "codecs", "--group", "readers", "--until-end"]);
+  await site.command(["consume", "codecs", "--group", "readers", "--until-end"]);
 }
 
 /** Commits offsets as a consumer that has not joined the group. Tries each broker; false if none accepts it. */
@@ -180,13 +175,13 @@ try {
   await whenCompacted();
   const first = await writeProducer(7);
   await deleteAndCommit(0);
-  await run(["topics", "delete", "gone"]);
+  await site.command(["topics", "delete", "gone"]);
   await site.stop(up);
   await snapshotController(site.folder);
 
   up = await start();
   const second = await writeProducer(2);
-  await run(["topics", "grow", "trimmed", "--partitions", "2"]);
+  await site.command(["topics", "grow", "trimmed", "--partitions", "2"]);
   await keep("stopped", [first, second], () => site.stop(up));
 
   up = await start();

@@ -60,8 +60,7 @@ try {
 
   await commit(target, "moved", 2n);
   await withAdminOf(target.folder, annotate);
-  const promotion = await target.told("mirror", "promote", TOPICS.promoted, "--force", "--yes");
-  if (promotion.code !== 0) throw new Error(promotion.err);
+  await target.command(["mirror", "promote", TOPICS.promoted, "--force", "--yes"]);
   await target.stop(up);
   // Before the backup is turned on, because the data directory would then have the path of the object store.
   archive(target, "cutover.tar.gz");

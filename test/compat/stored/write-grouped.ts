@@ -1,9 +1,8 @@
-import { execFileSync } from "node:child_process";
-import path from "node:path";
 import type { Offset, PartitionIndex } from "#base/ids.ts";
 import { until } from "#testing/until.ts";
 import { Site } from "../../../cli/up/testing/site.ts";
 import { askCoordinator, GroupMember } from "../group-member.ts";
+import { archive } from "./archive.ts";
 import { CONSUMERS, SETTING, SHARE_HEARTBEAT, SHARE_OFFSETS_CHANGE, SHARERS, TOPIC } from "./grouped.ts";
 
 /*
@@ -12,11 +11,6 @@ import { CONSUMERS, SETTING, SHARE_HEARTBEAT, SHARE_OFFSETS_CHANGE, SHARERS, TOP
  */
 
 const site = new Site();
-
-async function run(args: string[], input?: string): Promise<void> {
-  const { code, err } = await site.run([...args, "--data", site.folder], input).told();
-  if (code !== 0) throw new Error(`tidemark ${args.join(" ")} ended with ${code}: ${err}`);
-}
 
 /** Members of share groups have ids of their own making. */
 const beat = (bootstrap: string, memberEpoch: number) =>
@@ -47,16 +41,15 @@ try {
   const up = site.up("--brokers", "1");
   await up.ready();
   const { bootstrap } = site.clusterFile();
-  await run(["topics", "create", TOPIC, "--partitions", "2"]);
-  await run(["produce", TOPIC, "--partition", "0"], "one\ntwo\n");
-  await run(["configs", "set", "--group", CONSUMERS, SETTING]);
+  await site.command(["topics", "create", TOPIC, "--partitions", "2"]);
+  await site.command(["produce", TOPIC, "--partition", "0"], "one\ntwo\n");
+  await site.command(["configs", "set", "--group", CONSUMERS, SETTING]);
   const member = new GroupMember({ bootstrap, group: CONSUMERS, topic: TOPIC });
   await until(async () => (await member.beat()) === 2);
   await until(() => member.commit(1));
   await readAsShareGroup(bootstrap);
   await site.stop(up);
-  const left = ["--exclude=./logs", "--exclude=./run"];
-  execFileSync("tar", ["-czf", path.join(import.meta.dirname, "grouped.tar.gz"), "-C", site.folder, ...left, "."]);
+  archive(site, "grouped.tar.gz", { keepsToken: true });
 } finally {
   await site.dispose();
 }

@@ -1,10 +1,10 @@
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { type ITopicConfig, Kafka, logLevel } from "kafkajs";
 import { brokerId } from "#base/ids.ts";
 import { until } from "#testing/until.ts";
 import { LiveSite } from "../../harness/live-site.ts";
+import { archive } from "./archive.ts";
 import { HEALED_BROKER, ORDERS, ORIGINAL_REPLICAS, TRUNCATED } from "./healed.ts";
 
 /*
@@ -74,8 +74,7 @@ try {
   for (const id of [0, 1, 2]) site.signal(id, "SIGKILL");
   site.signal("controller", "SIGKILL");
   await up.exit();
-  const excluded = ["--exclude=./logs", "--exclude=./run"];
-  execFileSync("tar", ["-czf", path.join(HERE, "healed.tar.gz"), "-C", site.folder, ...excluded, "."]);
+  archive(site, "healed.tar.gz", { keepsToken: true });
 } finally {
   await site.dispose();
 }

@@ -71,7 +71,6 @@ async function registerSchemas(registry: RegistryApi): Promise<void> {
 }
 
 try {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   const [, up] = await Promise.all([source.started("--brokers", "1"), target.started(...UP_OPTIONS)]);
   await fillSource();
   await migrate();

@@ -1,4 +1,3 @@
-import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { nodeClock } from "#adapters/node-clock.ts";
@@ -13,6 +12,7 @@ import { ShardStore } from "../../../operator/adapters/kubernetes/shard-store.ts
 import { after, commitOf, emptyState, takeoverOf } from "../../../operator/adapters/kubernetes/testing/commits.ts";
 import { FakeApi, FakeShardObjects } from "../../../operator/adapters/kubernetes/testing/fake-shard-objects.ts";
 import { accessOf, PASSWORD } from "./access.ts";
+import { archive } from "./archive.ts";
 import { snapshotController } from "./snapshot-controller.ts";
 
 /*
@@ -22,11 +22,6 @@ import { snapshotController } from "./snapshot-controller.ts";
 
 const HERE = import.meta.dirname;
 const site = new Site();
-
-async function run(args: string[], input?: string): Promise<void> {
-  const { code, err } = await site.run([...args, "--data", site.folder], input).told();
-  if (code !== 0) throw new Error(`tidemark ${args.join(" ")} ended with ${code}: ${err}`);
-}
 
 async function start(): Promise<Run> {
   const up = site.up("-f", path.join(HERE, "secured.yaml"));
@@ -67,21 +62,20 @@ async function shardsOf(state: State): Promise<readonly unknown[]> {
 
 try {
   let up = await start();
-  await run(["topics", "create", "orders"]);
-  await run(["topics", "create", "wages"]);
-  await run(["users", "create", "alice", "--password-file", "-"], `${PASSWORD}\n`);
-  await run(["acls", "add", "alice", "read", "--topic", "orders"]);
-  await run(["acls", "add", "*", "describe", "--topic", "w", "--prefix", "--deny", "--host", "10.0.0.0/8"]);
+  await site.command(["topics", "create", "orders"]);
+  await site.command(["topics", "create", "wages"]);
+  await site.command(["users", "create", "alice", "--password-file", "-"], `${PASSWORD}\n`);
+  await site.command(["acls", "add", "alice", "read", "--topic", "orders"]);
+  await site.command(["acls", "add", "*", "describe", "--topic", "w", "--prefix", "--deny", "--host", "10.0.0.0/8"]);
   await site.stop(up);
   await snapshotController(site.folder);
 
   up = await start();
-  await run(["quotas", "set", "--user", "alice", "producer_byte_rate=1000000", "request_percentage=12.5"]);
-  await run(["quotas", "set", "--user", "*", "--client-id", "batch", "consumer_byte_rate=5000"]);
+  await site.command(["quotas", "set", "--user", "alice", "producer_byte_rate=1000000", "request_percentage=12.5"]);
+  await site.command(["quotas", "set", "--user", "*", "--client-id", "batch", "consumer_byte_rate=5000"]);
   const access = await accessOf(site);
   await site.stop(up);
-  const left = ["--exclude=./logs", "--exclude=./run"];
-  execFileSync("tar", ["-czf", path.join(HERE, "secured.tar.gz"), "-C", site.folder, ...left, "."]);
+  archive(site, "secured.tar.gz", { keepsToken: true });
   const shards = await shardsOf(await stateInFolder());
   writeFileSync(path.join(HERE, "secured.json"), `${JSON.stringify({ access, shards })}\n`);
 } finally {

@@ -17,6 +17,7 @@ import type { ControllerHost } from "../../../operator/hosting/controller-host.t
 import { hostInOneThread, storesWith } from "../../../operator/hosting/testing/host.ts";
 import { stateOf } from "../../../controller/machine/state.ts";
 import type { ClusterControl } from "../../../operator/ports/cluster-control.ts";
+import { root } from "../../harness/root.ts";
 import { orderedState, type StoredShards } from "./shards.ts";
 
 /*
@@ -28,7 +29,6 @@ import { orderedState, type StoredShards } from "./shards.ts";
 const CLUSTER = { namespace: "default", name: "log" };
 const HOST = "127.0.0.1";
 const TOKEN = "token-of-a-test";
-const root = path.resolve(import.meta.dirname, "../../..");
 const folder = mkdtempSync(path.join(tmpdir(), "tidemark-shards-"));
 const children: ChildProcess[] = [];
 const api = new FakeApi();

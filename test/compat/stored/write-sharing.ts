@@ -1,6 +1,6 @@
-import { execFileSync } from "node:child_process";
 import path from "node:path";
 import { Site } from "../../../cli/up/testing/site.ts";
+import { archive } from "./archive.ts";
 import { Packer, TOPIC } from "./sharing.ts";
 
 /*
@@ -23,8 +23,7 @@ try {
   packer.close();
   site.signal(0, "SIGKILL");
   await site.stop(up);
-  const left = ["--exclude=./logs", "--exclude=./run"];
-  execFileSync("tar", ["-czf", path.join(HERE, "sharing.tar.gz"), "-C", site.folder, ...left, "."]);
+  archive(site, "sharing.tar.gz", { keepsToken: true });
 } finally {
   await site.dispose();
 }

@@ -1,7 +1,6 @@
-import { execFileSync } from "node:child_process";
-import path from "node:path";
 import { Kafka, logLevel, type Transaction } from "kafkajs";
 import { Site } from "../../../cli/up/testing/site.ts";
+import { archive } from "./archive.ts";
 import { GROUP, OPEN_ID, TOPIC } from "./transactional.ts";
 
 /*
@@ -17,7 +16,6 @@ const offsetsUpTo = (offset: string) => ({
 });
 
 try {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   const up = site.up("--brokers", "1");
   await up.ready();
   await site.run(["topics", "create", TOPIC, "--data", site.folder]).told();
@@ -37,9 +35,7 @@ try {
   await (await begin(0, "lost")).abort();
   await (await begin(1, "open")).sendOffsets(offsetsUpTo("2"));
   await site.stop(up);
-  const left = ["--exclude=./logs", "--exclude=./run", "--exclude=./token"];
-  const archive = path.join(import.meta.dirname, "transactional.tar.gz");
-  execFileSync("tar", ["-czf", archive, "-C", site.folder, ...left, "."]);
+  archive(site, "transactional.tar.gz");
   for (const producer of producers) await producer.disconnect();
 } finally {
   await site.dispose();

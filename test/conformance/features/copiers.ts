@@ -1,5 +1,6 @@
 import { until } from "#testing/until.ts";
 import { BROKERS } from "../../harness/clients/cluster.ts";
+import { withAdmin } from "../../harness/clients/with-admin.ts";
 import { mustBe } from "../../harness/must-be.ts";
 import { Program } from "../../harness/program.ts";
 import { type Bench, type Feature, valuesOf } from "./feature.ts";
@@ -22,10 +23,7 @@ async function endOf({ cluster, topic }: Bench): Promise<number> {
   let end = Number.NaN;
   await until(`the leaders of ${topic} answer`, async () => {
     // An admin client of kafkajs goes on asking a leader that has moved.
-    const admin = cluster.kafka.admin();
-    await admin.connect();
-    const ends = await admin.fetchTopicOffsets(topic).catch(() => null);
-    await admin.disconnect();
+    const ends = await withAdmin(cluster.kafka, (admin) => admin.fetchTopicOffsets(topic).catch(() => null));
     end = ends?.reduce((sum, { high }) => sum + Number(high), 0) ?? end;
     return ends !== null;
   });

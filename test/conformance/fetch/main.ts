@@ -2,15 +2,15 @@
  * Sends the same fetches to Kafka and to Tidemark's memory, disk and follower, and compares their sizes and waiting.
  * With `--round-trip-ms`, it measures the read of a backlog instead.
  */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import type { Run } from "#testing/tidemark.ts";
 import { Site } from "../../../cli/up/testing/site.ts";
 import { java } from "../../harness/clients/installers.ts";
 import { KafkaNode, SMALL_NODE } from "../../harness/clients/kafka-node.ts";
-import { killStarted } from "../../harness/program.ts";
+import { customResource } from "../../harness/custom-resource.ts";
+import { scratchDirectory } from "../../harness/exit.ts";
 import { writeBacklog } from "./backlog.ts";
 import { BATCHES, describeFetches } from "./comparison.ts";
 import { MEASURED_BATCHES, measureRead } from "./throughput.ts";
@@ -19,7 +19,6 @@ const ROUNDS = 5;
 const FOLLOWER_READS = { "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector" };
 /** `brokersPerNode` puts broker N into the rack `node-N`. */
 const TWO_RACKS = { replicas: 2, brokersPerNode: 1, config: FOLLOWER_READS };
-const CLUSTER = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: "fetch" } };
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
@@ -31,7 +30,7 @@ class Tidemark {
   async restart(spec = { replicas: 1 }): Promise<string[]> {
     if (this.#run !== null) await this.#site.stop(this.#run);
     const file = path.join(this.#site.folder, "fetch.yaml");
-    writeFileSync(file, JSON.stringify({ ...CLUSTER, spec }));
+    writeFileSync(file, JSON.stringify(customResource("Cluster", { name: "fetch" }, spec)));
     this.#run = this.#site.up("-f", file, "--no-console");
     await this.#run.ready();
     return this.#site.clusterFile().bootstrap.split(",");
@@ -105,10 +104,5 @@ async function main(directory: string): Promise<number> {
   return 0;
 }
 
-const scratch = mkdtempSync(path.join(tmpdir(), "tidemark-conformance-"));
-process.once("exit", () => {
-  killStarted();
-  rmSync(scratch, { recursive: true, force: true, maxRetries: 5 });
-});
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => process.exit(1));
+const scratch = scratchDirectory();
 process.exit(await main(scratch));

@@ -4,6 +4,7 @@
  */
 import { parseArgs } from "node:util";
 import { Cluster } from "../../harness/clients/cluster.ts";
+import { cleanUpAtExit } from "../../harness/exit.ts";
 import { withFolder } from "../features/folder.ts";
 import { ofMaven } from "../../harness/clients/installers.ts";
 import { type Command, killStarted } from "../../harness/program.ts";
@@ -59,8 +60,7 @@ if (!names.every((name) => Object.hasOwn(PARTS, name))) {
   process.stderr.write(`mirroring: the parts are ${Object.keys(PARTS).join(", ")}\n`);
   process.exit(2);
 }
-process.once("exit", killStarted);
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(1));
+cleanUpAtExit();
 const kafka = await install("java-mirroring");
 for (const name of names) {
   const part = PARTS[name]!;

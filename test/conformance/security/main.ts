@@ -4,7 +4,7 @@
  * `--ci` it asks in less than a minute what one user may do, and needs Java and Maven.
  */
 import { java } from "../../harness/clients/installers.ts";
-import { killStarted } from "../../harness/program.ts";
+import { cleanUpAtExit } from "../../harness/exit.ts";
 import { differences } from "./differences.ts";
 import { essence } from "./essence.ts";
 import { logins } from "./logins.ts";
@@ -66,8 +66,7 @@ function judge(theirs: Answers, ours: Answers): number {
   return faults;
 }
 
-process.once("exit", killStarted);
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(1));
+cleanUpAtExit();
 const installed = await java("Driver");
 if (!installed.ok) {
   process.stdout.write(`security: not run: ${installed.reason}\n`);

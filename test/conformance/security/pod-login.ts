@@ -3,6 +3,7 @@ import path from "node:path";
 import { parseAllDocuments } from "yaml";
 import { TokenMaker } from "../../../broker/security/testing/token-maker.ts";
 import { Site } from "../../../cli/up/testing/site.ts";
+import { customResource } from "../../harness/custom-resource.ts";
 import { type Command, Program } from "../../harness/program.ts";
 import { root } from "../../harness/root.ts";
 
@@ -39,7 +40,7 @@ export async function podLogin(classPath: Command): Promise<string | null> {
     const oauth = { issuer: "kubernetes", audience: "orders", jwks: { keys: [maker.jwk] } };
     const spec = { replicas: 1, listeners: [{ port: 9092, authentication: { oauth } }] };
     const metadata = { name: "orders" };
-    writeFileSync(cluster, JSON.stringify({ apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata, spec }));
+    writeFileSync(cluster, JSON.stringify(customResource("Cluster", metadata, spec)));
     const seconds = Math.floor(Date.now() / 1000);
     const claims = { iss: "kubernetes", aud: ["orders"], sub: "billing", iat: seconds, exp: seconds + 3600 };
     writeFileSync(token, maker.token(claims));

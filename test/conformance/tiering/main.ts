@@ -4,17 +4,17 @@
  * be listed in `differences.ts`, and every listed step must differ. If so, it writes the result into
  * docs/reference/compatibility.md. `--verbose` prints the equal answers too.
  */
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { tieringSettings } from "#testing/kafka.ts";
 import { BROKERS, Cluster } from "../../harness/clients/cluster.ts";
 import { ofMaven } from "../../harness/clients/installers.ts";
 import { KafkaNode } from "../../harness/clients/kafka-node.ts";
+import { scratchDirectory } from "../../harness/exit.ts";
 import { withTieringPart } from "../page.ts";
 import { publishResults, readResults } from "../summary.ts";
-import { type Command, killStarted } from "../../harness/program.ts";
+import type { Command } from "../../harness/program.ts";
 import { configSteps } from "./config-steps.ts";
 import { differences } from "./differences.ts";
 import { recordSteps } from "./record-steps.ts";
@@ -103,12 +103,7 @@ ${rows.join("\n")}
 }
 
 const { values } = parseArgs({ options: { verbose: { type: "boolean", default: false } } });
-const scratch = mkdtempSync(path.join(tmpdir(), "tidemark-conformance-"));
-process.once("exit", () => {
-  killStarted();
-  rmSync(scratch, { recursive: true, force: true, maxRetries: 5 });
-});
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => process.exit(1));
+const scratch = scratchDirectory();
 const installed = await ofMaven("java-tiering", []);
 if (!installed.ok) {
   print(`tiering: this test needs Java and Maven: ${installed.reason}`);

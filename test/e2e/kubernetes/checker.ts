@@ -1,5 +1,6 @@
 import { readTopic, type Security } from "../../../examples/demo/reader.ts";
-import { type LoadTarget, valueOf } from "./load.ts";
+import { valueOf } from "../../harness/clients/lane.ts";
+import { type LoadTarget } from "./load.ts";
 import type { Credentials } from "./secured-client.ts";
 
 export interface Verdict {

@@ -1,8 +1,10 @@
 import { type Admin, Kafka, logLevel } from "kafkajs";
+import { withAdmin } from "../../harness/clients/with-admin.ts";
+import { customResource } from "../../harness/custom-resource.ts";
 import { faultOf, readBack } from "./checker.ts";
 import { CONTROL_PLANE } from "../../harness/kubernetes/settings.ts";
 import { run, until } from "../../harness/kubernetes/shell.ts";
-import { GROUP, isPodReady, type Kube, OPERATOR_NAME, type Place, VERSION } from "./kube.ts";
+import { isPodReady, type Kube, OPERATOR_NAME, type Place } from "./kube.ts";
 import { hasJava, javaLanes } from "./java-lanes.ts";
 import { Load, type LoadFigures, type LoadTarget } from "./load.ts";
 import { scenariosPolicy } from "./network-policy.ts";
@@ -89,12 +91,13 @@ export class Context {
   /** With six partitions, three replicas each, two of which must be in sync; `spec` may say otherwise. */
   async makeTopic(name: string, cluster: Place = this.cluster, spec: object = {}): Promise<void> {
     const usual = { partitions: PARTITIONS, replicationFactor: 3, config: { "min.insync.replicas": "2" } };
-    await this.kube.apply({
-      apiVersion: `${GROUP}/${VERSION}`,
-      kind: "Topic",
-      metadata: { name, namespace: cluster.namespace },
-      spec: { clusterRef: { name: cluster.name }, ...usual, ...spec },
-    });
+    await this.kube.apply(
+      customResource(
+        "Topic",
+        { name, namespace: cluster.namespace },
+        { clusterRef: { name: cluster.name }, ...usual, ...spec },
+      ),
+    );
     await this.kube.condition("Topic", { namespace: cluster.namespace, name }, { type: "Ready" });
   }
 
@@ -109,13 +112,7 @@ export class Context {
       connectionTimeout: 1000,
       retry,
     });
-    const admin = kafka.admin();
-    await admin.connect();
-    try {
-      return await ask(admin);
-    } finally {
-      await admin.disconnect();
-    }
+    return await withAdmin(kafka, ask);
   }
 
   /** Leaders and in-sync replicas as a client is told them. */

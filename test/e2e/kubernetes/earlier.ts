@@ -1,11 +1,10 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import path from "node:path";
 import { OLDEST_RELEASE } from "../../harness/releases.ts";
+import { root } from "../../harness/root.ts";
 import { importEverywhere } from "./cluster/cluster.ts";
 import { cacheFolder } from "../../harness/kubernetes/settings.ts";
 import { run } from "../../harness/kubernetes/shell.ts";
-
-const root = path.join(import.meta.dirname, "../../..");
 
 export const EARLIER_REVISION: string = OLDEST_RELEASE;
 

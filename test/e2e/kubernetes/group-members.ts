@@ -1,5 +1,6 @@
 import { committedOffsets } from "../../harness/clients/admin-offsets.ts";
 import { type Consumer, Kafka, logLevel } from "../../harness/clients/kafkajs.ts";
+import { withAdmin } from "../../harness/clients/with-admin.ts";
 import { until } from "../../harness/kubernetes/shell.ts";
 import type { LoadTarget } from "./load.ts";
 
@@ -115,10 +116,9 @@ export class GroupMembers {
   /** What the coordinator tells others is what the members had the word for. */
   async #checkCommitted(): Promise<void> {
     const least = this.#partitions.map(({ committed }) => committed);
-    const admin = this.#kafka.admin();
-    await admin.connect();
-    const [found] = await committedOffsets(admin, { groupId: this.group, topics: [this.#target.topic] });
-    await admin.disconnect();
+    const [found] = await withAdmin(this.#kafka, (admin) =>
+      committedOffsets(admin, { groupId: this.group, topics: [this.#target.topic] }),
+    );
     const told = new Map(found?.partitions.map(({ partition, offset }) => [partition, Number(offset)]));
     least.forEach((committed, partition) => {
       const offset = told.get(partition) ?? -1;

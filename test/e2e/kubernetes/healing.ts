@@ -1,7 +1,8 @@
+import { customResource } from "../../harness/custom-resource.ts";
 import { until } from "../../harness/kubernetes/shell.ts";
 import { killContainer } from "./containers.ts";
 import { type Context, PARTITIONS } from "./context.ts";
-import { GROUP, nodeOf, type Place, VERSION } from "./kube.ts";
+import { nodeOf, type Place } from "./kube.ts";
 import type { Load } from "./load.ts";
 import { whileWriting } from "./redundancy.ts";
 
@@ -17,12 +18,7 @@ export async function withHealingCluster(
   const { kube } = context;
   await kube.makeNamespace(cluster.namespace);
   const config = { "replica.reassign.after.ms": DELAY_MS };
-  await kube.apply({
-    apiVersion: `${GROUP}/${VERSION}`,
-    kind: "Cluster",
-    metadata: cluster,
-    spec: { ...spec, config },
-  });
+  await kube.apply(customResource("Cluster", cluster, { ...spec, config }));
   try {
     await kube.condition("Cluster", cluster, { type: "Reconciled" });
     await context.makeTopic(TOPIC, cluster);

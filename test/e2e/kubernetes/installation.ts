@@ -1,15 +1,16 @@
 /* What a program on kind's network needs first: routes and names of pods, the chart, and a Cluster of three brokers. */
 import path from "node:path";
+import { customResource } from "../../harness/custom-resource.ts";
 import { stateFolder } from "../../harness/kubernetes/settings.ts";
 import { until } from "../../harness/kubernetes/shell.ts";
+import { root } from "../../harness/root.ts";
 import { Context } from "./context.ts";
-import { GROUP, Kube, OPERATOR_NAME, VERSION } from "./kube.ts";
+import { Kube, OPERATOR_NAME } from "./kube.ts";
 import { resolvePodNames } from "./names.ts";
 import { Nodes } from "./nodes.ts";
 import { followRoutes } from "./routes.ts";
 import { replaceRoutes } from "./scenario-container.ts";
 
-const root = path.join(import.meta.dirname, "../../..");
 const OPERATOR_NAMESPACE = "tidemark-system";
 const CLUSTER = { namespace: "tidemark-e2e", name: "main" };
 const RELEASE = "tidemark";
@@ -26,16 +27,13 @@ async function installChart(context: Context, settings: readonly string[]): Prom
 
 async function makeCluster(kube: Kube): Promise<void> {
   await kube.makeNamespace(CLUSTER.namespace);
-  await kube.apply({
-    apiVersion: `${GROUP}/${VERSION}`,
-    kind: "Cluster",
-    metadata: CLUSTER,
-    spec: {
+  await kube.apply(
+    customResource("Cluster", CLUSTER, {
       replicas: 3,
       storage: { size: "1Gi", deletionPolicy: "Delete" },
       rack: { topologyKey: "topology.kubernetes.io/zone" },
-    },
-  });
+    }),
+  );
   await kube.condition("Cluster", CLUSTER, { type: "Ready" });
 }
 

@@ -1,12 +1,12 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { root } from "../../harness/root.ts";
 import { bringUp, importEverywhere } from "./cluster/cluster.ts";
 import { CONTROL_PLANE, imageFile, kubeconfigFile, stateFolder } from "../../harness/kubernetes/settings.ts";
 import { HarnessError, run } from "../../harness/kubernetes/shell.ts";
 import { addressOf } from "./nodes.ts";
 import { runInContainer } from "./scenario-container.ts";
 
-const root = path.join(import.meta.dirname, "../../..");
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
 /** The checkout's image under a new tag, so that every run installs the current source. @returns the tag. */

@@ -1,8 +1,8 @@
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { Kafka, logLevel, type Producer } from "kafkajs";
+import { Kafka, logLevel } from "kafkajs";
+import { Lane as NodeLane } from "../../harness/clients/lane.ts";
 import { until } from "../../harness/kubernetes/shell.ts";
-import { PLACE_HEADER } from "../../../examples/demo/lanes.ts";
 import type { SocketRequest } from "../../../examples/demo/wire-tap.ts";
 import { type Credentials, settingsOf } from "./secured-client.ts";
 
@@ -61,9 +61,6 @@ function socketThatGivesUp({ host, port, onConnect }: SocketRequest, target: Loa
   return socket;
 }
 
-/** What is written: its partition and its place in it. */
-export const valueOf = (partition: number, place: number): string => `${partition}:${place}`;
-
 /** Writes 0, 1, 2, … to one partition. */
 export interface Lane {
   readonly partition: number;
@@ -78,88 +75,32 @@ export interface Lane {
   stop(): Promise<void>;
 }
 
-/** One idempotent producer that writes 0, 1, 2, … to one partition, the next once the last is acknowledged. */
-class NodeLane implements Lane {
-  readonly partition: number;
-  readonly #producer: Producer;
-  readonly #topic: string;
-  readonly #paceMs: number;
-  acked = 0;
-  gapMsMax = 0;
-  fault = "";
-  #lastAck = 0;
-  #isStopped = false;
-  #running: Promise<void> = Promise.resolve();
-
-  constructor(partition: number, target: LoadTarget) {
-    const { bootstrap, topic, credentials, timing = PRECISE } = target;
-    this.partition = partition;
-    this.#topic = topic;
-    this.#paceMs = timing.paceMs;
-    const brokers = bootstrap.split(",");
-    const kafka = new Kafka({
-      ...settingsOf(credentials),
-      brokers,
-      clientId: `load-${partition}`,
-      logLevel: logLevel.NOTHING,
-      connectionTimeout: timing.silenceMsMax / 2,
-      socketFactory: ((request: SocketRequest) => socketThatGivesUp(request, target)) as never,
-      retry: RETRY,
-    });
-    this.#producer = kafka.producer({
-      idempotent: true,
-      maxInFlightRequests: 1,
-      allowAutoTopicCreation: false,
-      metadataMaxAge: 60_000,
-      retry: RETRY,
-    });
-  }
-
-  async start(): Promise<void> {
-    // KafkaJS does not retry every connection that times out while it gets its producer id.
-    await until(`the producer of partition ${this.partition} connects`, () =>
-      this.#producer.connect().then(() => true),
-    );
-    this.#lastAck = performance.now();
-    this.#running = this.#write().catch((error: unknown) => {
-      this.fault = String(error);
-    });
-  }
-
-  async #write(): Promise<void> {
-    while (!this.#isStopped) {
-      const headers = { [PLACE_HEADER]: String(this.acked) };
-      const messages = [{ partition: this.partition, value: valueOf(this.partition, this.acked), headers }];
-      await this.#producer.send({ topic: this.#topic, acks: -1, timeout: 30_000, messages });
-      const now = performance.now();
-      this.gapMsMax = Math.max(this.gapMsMax, now - this.#lastAck);
-      this.#lastAck = now;
-      this.acked++;
-      await new Promise((resolve) => setTimeout(resolve, this.#paceMs));
-    }
-  }
-
-  get gapMsNow(): number {
-    return Math.max(this.gapMsMax, performance.now() - this.#lastAck);
-  }
-
-  forgetGaps(): void {
-    this.gapMsMax = 0;
-  }
-
-  async stop(): Promise<void> {
-    this.#isStopped = true;
-    await this.#running;
-    await this.#producer.disconnect();
-  }
+async function startNodeLane(partition: number, target: LoadTarget): Promise<Lane> {
+  const { bootstrap, topic, credentials, timing = PRECISE } = target;
+  const kafka = new Kafka({
+    ...settingsOf(credentials),
+    brokers: bootstrap.split(","),
+    clientId: `load-${partition}`,
+    logLevel: logLevel.NOTHING,
+    connectionTimeout: timing.silenceMsMax / 2,
+    socketFactory: ((request: SocketRequest) => socketThatGivesUp(request, target)) as never,
+    retry: RETRY,
+  });
+  const producer = kafka.producer({
+    idempotent: true,
+    maxInFlightRequests: 1,
+    allowAutoTopicCreation: false,
+    metadataMaxAge: 60_000,
+    retry: RETRY,
+  });
+  const lane = new NodeLane(producer, { topic, partition, paceMs: timing.paceMs, hasHeader: true });
+  // KafkaJS does not retry every connection that times out while it gets its producer id.
+  await until(`the producer of partition ${partition} connects`, () => lane.start().then(() => true));
+  return lane;
 }
 
-async function nodeLanes(target: LoadTarget): Promise<Lane[]> {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
-  const lanes = Array.from({ length: target.partitions }, (_, partition) => new NodeLane(partition, target));
-  await Promise.all(lanes.map((lane) => lane.start()));
-  return lanes;
-}
+const nodeLanes = (target: LoadTarget): Promise<Lane[]> =>
+  Promise.all(Array.from({ length: target.partitions }, (_, partition) => startNodeLane(partition, target)));
 
 /** Producers that write to every partition of a topic, without a pause, whatever happens to the cluster. */
 export class Load {

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Admin } from "kafkajs";
+import { withAdmin } from "../../harness/clients/with-admin.ts";
 import { until } from "../../harness/kubernetes/shell.ts";
 import { type Context, figuresOf } from "./context.ts";
 import { nodeOf, type Place } from "./kube.ts";
@@ -29,15 +30,8 @@ interface Placement {
   readonly nodes: readonly string[];
 }
 
-async function withAdmin<T>({ target }: Subject, use: (admin: Admin) => Promise<T>): Promise<T> {
-  const admin = clientOf(target.bootstrap, settingsOf(target.credentials)).admin();
-  try {
-    await admin.connect();
-    return await use(admin);
-  } finally {
-    await admin.disconnect();
-  }
-}
+const withAdminOf = <T>({ target }: Subject, use: (admin: Admin) => Promise<T>): Promise<T> =>
+  withAdmin(clientOf(target.bootstrap, settingsOf(target.credentials)), use);
 
 async function placements({ context, cluster, target }: Subject, admin: Admin): Promise<Placement[]> {
   const [pods, { topics }] = await Promise.all([
@@ -72,7 +66,7 @@ export async function spreadOverZones(subject: Subject): Promise<void> {
     }
     return true;
   };
-  await until("every partition is in sync in three zones", () => withAdmin(subject, isSpread), PATIENTLY);
+  await until("every partition is in sync in three zones", () => withAdminOf(subject, isSpread), PATIENTLY);
 }
 
 /** Fails if a partition is in sync on fewer than three nodes while `act` runs. @returns the number of samples. */
@@ -90,7 +84,7 @@ async function sampleDuring(subject: Subject, act: () => Promise<void>): Promise
   // The broker that answers is replaced too.
   const reconnecting = async (): Promise<void> => {
     while (!isOver) {
-      await withAdmin(subject, sample).catch(() => seen.errors++);
+      await withAdminOf(subject, sample).catch(() => seen.errors++);
       await sleep(SAMPLE_MS);
     }
   };
@@ -104,7 +98,7 @@ async function sampleDuring(subject: Subject, act: () => Promise<void>): Promise
 export async function keepingRedundancy(subject: Subject, replace: () => Promise<void>): Promise<string> {
   const { context, cluster } = subject;
   await spreadOverZones(subject);
-  const before = await withAdmin(subject, addresses);
+  const before = await withAdminOf(subject, addresses);
   const areRemoved = async (): Promise<boolean> => {
     const lists = await Promise.all([context.kube.brokerPods(cluster), claimsOf(context, cluster)]);
     return lists.every(({ length }) => length === before.length);
@@ -115,7 +109,7 @@ export async function keepingRedundancy(subject: Subject, replace: () => Promise
     await reported(context, cluster, { type: "Reconciled" });
     await spreadOverZones(subject);
   });
-  const after = await withAdmin(subject, addresses);
+  const after = await withAdminOf(subject, addresses);
   assert.deepEqual(after, before, `the brokers' ids or addresses changed to ${after.join(", ")}`);
   return `in sync on three nodes in all ${samples} samples`;
 }

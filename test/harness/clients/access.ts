@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
+import { customResource } from "../custom-resource.ts";
 import { nameOf } from "./cell.ts";
 
 type Mechanism = "SCRAM-SHA-256" | "SCRAM-SHA-512";
@@ -56,7 +57,7 @@ const ROLES = ["Producer", "Consumer"] as const;
 /** What `tidemark up -f` takes: a cluster of three brokers, and a User for each program. */
 export function resourcesFor(subjects: readonly Subject[], config: Readonly<Record<string, string>>): string {
   const resource = (kind: string, name: string, spec: object): string =>
-    JSON.stringify({ apiVersion: "tidemark.dev/v1alpha1", kind, metadata: { name }, spec });
+    JSON.stringify(customResource(kind, { name }, spec));
   const users = subjects.flatMap((subject) => {
     if (subject.rights === "all") return [];
     const own = [`${prefixOf(subject)}*`];

@@ -6,10 +6,10 @@ import type { PartitionStatus } from "#contract/controller-status.ts";
 import { batchPositions } from "#protocol/records/record-batch.ts";
 import type { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
+import { LiveSite } from "../live-site.ts";
 import { topicOffsets } from "./admin-offsets.ts";
-import { controllerAdmin, controllerStatus } from "../../../cli/local/controller-client.ts";
+import { controllerAdmin } from "../../../cli/local/controller-client.ts";
 import { controllerOf } from "../../../cli/client/running.ts";
-import { Site } from "../../../cli/up/testing/site.ts";
 import { type Access, type Logins, loginsIn, resourcesFor, type Subject } from "./access.ts";
 import type { Pair } from "./driver.ts";
 
@@ -34,7 +34,7 @@ export const securityOf = ({ authorities, username, password }: Access) => ({
 
 /** Three brokers as `tidemark up` starts them, seen with the project's own eyes: what a client says is checked here. */
 export class Cluster {
-  readonly #site = new Site();
+  readonly #site = new LiveSite();
   readonly #users: readonly Subject[];
   #kafka: Kafka | undefined;
   #admin: Admin | undefined;
@@ -117,7 +117,7 @@ export class Cluster {
 
   /** Without a topic: of all topics. */
   async #rows(topic?: string): Promise<readonly PartitionStatus[]> {
-    const status = await until("the controller responds", () => controllerStatus(controllerOf(this.#site.folder)));
+    const status = await this.#site.status();
     if (topic === undefined) return status.partitions;
     const topicId = status.topics.find(({ name }) => name === topic)?.topicId;
     return status.partitions.filter((row) => row.topicId === topicId);
@@ -139,10 +139,7 @@ export class Cluster {
 
   /** Waits until partition 0 has a leader. */
   leaderOf(topic: string): Promise<number> {
-    return until(`${topic}-0 has a leader`, async () => {
-      const rows = await this.#rows(topic);
-      return rows.find(({ partition, leader }) => partition === 0 && leader >= 0)?.leader;
-    });
+    return this.#site.leaderOf(topic);
   }
 
   /**
@@ -214,10 +211,8 @@ export class Cluster {
   }
 
   /** Runs the project's own command to its good end; answers the lines that it printed. */
-  async command(...args: readonly string[]): Promise<string[]> {
-    const run = this.run(...args);
-    if ((await run.exit()) !== 0) throw new Error(`${args.join(" ")}: ${run.err}${run.out.slice(-4000)}`);
-    return run.out.split("\n").slice(0, -1);
+  command(...args: readonly string[]): Promise<string[]> {
+    return this.run(...args).lines();
   }
 
   /** Imports another registry into the built-in one. */

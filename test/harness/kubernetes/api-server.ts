@@ -1,13 +1,13 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { generateKeyPairSync, randomBytes } from "node:crypto";
-import { closeSync, copyFileSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import type { KubeConfig } from "@kubernetes/client-node";
 import { freePorts } from "#adapters/free-port.ts";
 import { requirePrograms } from "#testing/system-packages.ts";
-import { hasExited } from "#testing/processes.ts";
+import { hasExited, spawnLogged } from "#testing/processes.ts";
 import { until } from "#testing/until.ts";
 import { testKubeConfig } from "../../../operator/adapters/kubernetes/testing/kube-config.ts";
 import { ensureBinaries } from "./binaries.ts";
@@ -172,7 +172,7 @@ export class ApiServer {
 
   async stop({ keepsLogs = false } = {}): Promise<void> {
     process.off("exit", this.#onExit);
-    const running = this.#processes.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
+    const running = this.#processes.filter((child) => !hasExited(child));
     const ended = running.map((child) => new Promise((resolve) => child.once("exit", resolve)));
     this.#kill();
     await Promise.all(ended);
@@ -190,12 +190,8 @@ function parsed(text: string): Record<string, unknown> {
   }
 }
 
-function run(folder: string, name: string, [command = "", ...args]: readonly string[]): ChildProcess {
-  const log = openSync(path.join(folder, `${name}.log`), "a");
-  const child = spawn(command, args, { stdio: ["ignore", log, log] });
-  closeSync(log);
-  return child;
-}
+const run = (folder: string, name: string, [file = "", ...args]: readonly string[]): ChildProcess =>
+  spawnLogged({ file, args }, path.join(folder, `${name}.log`));
 
 /** `KUBEBUILDER_ASSETS` as for envtest; without it this machine's own, which the first run builds. */
 async function commands(say: (line: string) => void): Promise<{ etcd: string; apiServer: string }> {

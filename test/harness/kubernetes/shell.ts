@@ -1,6 +1,7 @@
-import { execFile, spawn, spawnSync } from "node:child_process";
-import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { execFile, spawnSync } from "node:child_process";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { spawnLogged } from "#testing/processes.ts";
 import { untilWith } from "#testing/until.ts";
 import { stateFolder } from "./settings.ts";
 
@@ -53,13 +54,10 @@ const pidFileOf = (name: string): string => path.join(stateFolder, `${name}.pid`
 /** Starts a process that outlives this one; what it says goes to `logs/NAME.log`. */
 export function startDetached(name: string, command: string, args: readonly string[], environment = {}): void {
   stopDetached(name);
-  mkdirSync(path.dirname(logFileOf(name)), { recursive: true });
-  const log = openSync(logFileOf(name), "a");
   const env = { ...process.env, PATH: searchPath, ...environment };
-  const child = spawn(command, [...args], { detached: true, stdio: ["ignore", log, log], cwd: stateFolder, env });
+  const child = spawnLogged({ file: command, args }, logFileOf(name), { detached: true, cwd: stateFolder, env });
   child.on("error", (error) => process.stderr.write(`${name}: ${error.message}\n`));
   child.unref();
-  closeSync(log);
   if (child.pid !== undefined) writeFileSync(pidFileOf(name), `${child.pid}\n${args.at(-1)}`);
 }
 

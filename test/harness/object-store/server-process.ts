@@ -1,7 +1,7 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, mkdirSync, openSync } from "node:fs";
 import path from "node:path";
+import { hasExited, killAtExit, spawnLogged } from "#testing/processes.ts";
 import { until } from "#testing/until.ts";
 
 const START_MS_MAX = 60_000;
@@ -31,16 +31,11 @@ export class ServerProcess {
   /** `isReady` is retried, also after an error. */
   protected async launch(variables: NodeJS.ProcessEnv, isReady: () => Promise<boolean>): Promise<void> {
     const { directory, program, args } = this.#options;
-    mkdirSync(directory, { recursive: true });
     const logFile = path.join(directory, "server.log");
-    const log = openSync(logFile, "a");
     const env = { ...variables, PATH: process.env["PATH"] };
-    const server = spawn(program, args, { cwd: directory, env, stdio: ["ignore", log, log] });
-    closeSync(log);
+    const server = spawnLogged({ file: program, args }, logFile, { cwd: directory, env });
     this.#process = server;
-    const kill = (): void => void server.kill("SIGKILL");
-    process.once("exit", kill);
-    server.once("exit", () => process.off("exit", kill));
+    killAtExit(server);
     const wait = { limitMs: START_MS_MAX, retriesErrors: true, hasExited: () => server.exitCode !== null };
     try {
       await until(`${program} starts (see ${logFile})`, isReady, wait);
@@ -61,7 +56,7 @@ export class ServerProcess {
   /** SIGTERM lets the server sync the objects that it has acknowledged. Use the default if the data is discarded. */
   async stop(signal: "SIGKILL" | "SIGTERM" = "SIGKILL"): Promise<void> {
     const server = this.#process;
-    if (server === null || server.exitCode !== null || server.signalCode !== null) return;
+    if (server === null || hasExited(server)) return;
     server.kill(signal);
     server.kill("SIGCONT");
     await once(server, "exit");

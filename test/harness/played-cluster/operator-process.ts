@@ -1,7 +1,8 @@
-import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, mkdirSync, openSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import type { ChildProcess } from "node:child_process";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import type { Address } from "#ports/network.ts";
+import { hasExited, killAtExit, spawnLogged } from "#testing/processes.ts";
 import { cpuSeconds, residentBytes } from "../measurement/machine.ts";
 import { applicationEntries } from "../../../tools/image/production-files.ts";
 import { builtFiles } from "../../../package/files.ts";
@@ -50,16 +51,10 @@ export class OperatorProcess {
     this.address = { host: HOST, port };
     this.logFile = path.join(folder, `${name}.log`);
     const own = { POD_NAME: name, POD_UID: name, POD_IP: HOST, TIDEMARK_LISTEN_ON: String(port), TMPDIR: folder };
-    const log = openSync(this.logFile, "a");
-    this.#child = spawn(process.execPath, [...OPERATOR_NODE_FLAGS, ...flags, program], {
-      cwd: folder,
-      env: { ...own, ...environment },
-      stdio: ["ignore", log, log],
-    });
-    closeSync(log);
-    const kill = (): boolean => this.#child.kill("SIGKILL");
-    process.once("exit", kill);
-    this.#ended = new Promise((resolve) => this.#child.once("exit", resolve)).then(() => process.off("exit", kill));
+    const command = { file: process.execPath, args: [...OPERATOR_NODE_FLAGS, ...flags, program] };
+    this.#child = spawnLogged(command, this.logFile, { cwd: folder, env: { ...own, ...environment } });
+    killAtExit(this.#child);
+    this.#ended = new Promise((resolve) => this.#child.once("exit", resolve));
   }
 
   get pid(): number {
@@ -67,7 +62,7 @@ export class OperatorProcess {
   }
 
   get isRunning(): boolean {
-    return this.#child.exitCode === null && this.#child.signalCode === null;
+    return !hasExited(this.#child);
   }
 
   get cpuSeconds(): number {

@@ -13,6 +13,7 @@ import type { ClusterName } from "../../../operator/ports/cluster-control.ts";
 import type { KubernetesObject } from "../../../operator/ports/kubernetes.ts";
 import { certificateInSecret, secretText } from "../../../operator/specs/certificates.ts";
 import { namesOf } from "../../../operator/specs/naming.ts";
+import { customResource } from "../custom-resource.ts";
 import { until } from "../kubernetes/shell.ts";
 import { PlayedBroker, type Stage } from "./played-broker.ts";
 import { PlayedLeaders } from "./played-leaders.ts";
@@ -71,12 +72,7 @@ export class PlayedCluster {
   /** Applies the Cluster; resolves when all of its brokers are registered. */
   static async start(plane: Venue, shape: ClusterShape): Promise<PlayedCluster> {
     const { namespace, name, brokers: replicas, config = {} } = shape;
-    const body = {
-      apiVersion: "tidemark.dev/v1alpha1",
-      kind: "Cluster",
-      metadata: { name },
-      spec: { replicas, config, storage: { size: "1Gi" }, ...shape.spec },
-    };
+    const body = customResource("Cluster", { name }, { replicas, config, storage: { size: "1Gi" }, ...shape.spec });
     await call(plane, { method: "POST", path: `/apis/tidemark.dev/v1alpha1/namespaces/${namespace}/clusters`, body });
     const secret = async (secretName: string): Promise<KubernetesObject> => {
       const path = `/api/v1/namespaces/${namespace}/secrets/${secretName}`;

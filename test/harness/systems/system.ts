@@ -1,6 +1,6 @@
-import { type ChildProcess, spawn } from "node:child_process";
-import { mkdirSync, openSync, readFileSync } from "node:fs";
-import path from "node:path";
+import type { ChildProcess } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { spawnLogged } from "#testing/processes.ts";
 import { untilWith } from "#testing/until.ts";
 import { requestError } from "../measurement/leader-change.ts";
 import { type Access, openConnection, type Place } from "../protocol/access.ts";
@@ -87,14 +87,8 @@ export function start(
   args: readonly string[],
   place: { folder: string; logFile: string; env?: NodeJS.ProcessEnv },
 ): number {
-  mkdirSync(path.dirname(place.logFile), { recursive: true });
-  const log = openSync(place.logFile, "a");
-  const child = spawn(program, args, {
-    cwd: place.folder,
-    env: { ...process.env, ...place.env },
-    stdio: ["ignore", log, log],
-    detached: true,
-  });
+  const options = { cwd: place.folder, env: { ...process.env, ...place.env }, detached: true };
+  const child = spawnLogged({ file: program, args }, place.logFile, options);
   if (child.pid === undefined) throw new Error(`${program} cannot be started`);
   child.unref();
   started.add(child.pid);

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import path from "node:path";
 import { loggedDemotions } from "#testing/demotions.ts";
 import { Run } from "#testing/tidemark.ts";
+import { customResource } from "../custom-resource.ts";
 import type { Access } from "../protocol/access.ts";
 import { nowMs } from "../measurement/machine.ts";
 import { root } from "../root.ts";
@@ -83,7 +84,7 @@ function flagsFor(folder: string, options: StartOptions): string[] {
   if (config === undefined) return flags;
   const file = path.join(folder, "cluster.yaml");
   const spec = { replicas, config, ...(options.hasAuthorizer === true ? AUTHORIZER : {}) };
-  const cluster = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: "bench" }, spec };
+  const cluster = customResource("Cluster", { name: "bench" }, spec);
   // JSON is YAML.
   writeFileSync(file, JSON.stringify(cluster));
   return [...flags, "--file", file];

@@ -5,6 +5,7 @@ import { hasExited } from "#testing/processes.ts";
 import { Run, type RunOptions } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { CLUSTER_FILE, type ClusterFile, readClusterFile } from "../../../cli/local/cluster-file.ts";
+import { customResource } from "../../harness/custom-resource.ts";
 import type { SubjectContext } from "../subject.ts";
 
 export const BROKER_COUNT = 3;
@@ -89,8 +90,7 @@ export class Deployment {
     options: RunOptions,
   ): Promise<ClusterFile> {
     const [file, name] = [`${data}.yaml`, path.basename(data)];
-    const resource = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name } };
-    writeFileSync(file, JSON.stringify({ ...resource, spec: { replicas, config: CONFIG } }));
+    writeFileSync(file, JSON.stringify(customResource("Cluster", { name }, { replicas, config: CONFIG })));
     const common = ["--data", data, "--port", "0", "--no-console", "--no-restart", "--until-stdin-ends"];
     await this.#run(name, ["up", "-f", file, ...common, ...args], options).ready(START_MS_MAX);
     return readClusterFile(path.join(data, CLUSTER_FILE)) ?? assert.fail(`${data} has no ${CLUSTER_FILE}`);

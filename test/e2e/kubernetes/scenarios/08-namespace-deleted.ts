@@ -1,6 +1,6 @@
+import { customResource } from "../../../harness/custom-resource.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import { type Context, figuresOf } from "../context.ts";
-import { GROUP, VERSION } from "../kube.ts";
 
 export const name = "delete a namespace with the operator gone";
 
@@ -13,12 +13,9 @@ export async function run(context: Context): Promise<string> {
   const { kube } = context;
   const doomed = { namespace: NAMESPACE, name: "doomed" };
   await kube.makeNamespace(NAMESPACE);
-  await kube.apply({
-    apiVersion: `${GROUP}/${VERSION}`,
-    kind: "Cluster",
-    metadata: doomed,
-    spec: { replicas: 3, storage: { size: "1Gi", deletionPolicy: "Delete" } },
-  });
+  await kube.apply(
+    customResource("Cluster", doomed, { replicas: 3, storage: { size: "1Gi", deletionPolicy: "Delete" } }),
+  );
   await kube.condition("Cluster", doomed, { type: "Ready" });
   await context.makeTopic("doomed", doomed);
   const outcome = await context.underLoad(async (_topic, load) => {

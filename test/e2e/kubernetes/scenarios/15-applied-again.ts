@@ -1,7 +1,8 @@
 import { committedOffsets } from "../../../harness/clients/admin-offsets.ts";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context, Written } from "../context.ts";
-import { GROUP, type Place, VERSION } from "../kube.ts";
+import { GROUP, type Place } from "../kube.ts";
 
 export const name = "delete a Cluster and its Topic, and apply them again";
 
@@ -10,12 +11,10 @@ const STEP_LIMIT_MS = 120_000;
 const TOPIC = "kept";
 const READER = "reader";
 const cluster: Place = { namespace: NAMESPACE, name: "kept" };
-const resource = {
-  apiVersion: `${GROUP}/${VERSION}`,
-  kind: "Cluster",
-  metadata: cluster,
-  spec: { replicas: 3, storage: { size: "1Gi", deletionPolicy: "Retain" } },
-};
+const resource = customResource("Cluster", cluster, {
+  replicas: 3,
+  storage: { size: "1Gi", deletionPolicy: "Retain" },
+});
 /** The Topic says so as examples/quickstart.yaml does. */
 const ofTopic = { deletionPolicy: "Retain" };
 

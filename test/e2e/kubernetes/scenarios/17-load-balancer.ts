@@ -1,6 +1,6 @@
+import { customResource } from "../../../harness/custom-resource.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
-import { GROUP, VERSION } from "../kube.ts";
 
 export const name = "produce through load balancers and node ports";
 
@@ -17,11 +17,8 @@ export async function run(context: Context): Promise<string> {
   const cluster = { namespace: NAMESPACE, name: "open" };
   await kube.makeNamespace(NAMESPACE);
   try {
-    await kube.apply({
-      apiVersion: `${GROUP}/${VERSION}`,
-      kind: "Cluster",
-      metadata: cluster,
-      spec: {
+    await kube.apply(
+      customResource("Cluster", cluster, {
         replicas: 3,
         storage: { ephemeral: true },
         listeners: [
@@ -29,8 +26,8 @@ export async function run(context: Context): Promise<string> {
           { name: "balanced", port: 9094, type: "loadbalancer" },
           { name: "ports", port: 9095, type: "nodeport" },
         ],
-      },
-    });
+      }),
+    );
     await kube.condition("Cluster", cluster, { type: "Ready" });
     const told: string[] = [];
     for (const listener of ["balanced", "ports"]) {

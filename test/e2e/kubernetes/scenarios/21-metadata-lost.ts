@@ -1,6 +1,7 @@
+import { customResource } from "../../../harness/custom-resource.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
-import { GROUP, type Place, VERSION } from "../kube.ts";
+import { GROUP, type Place } from "../kube.ts";
 
 export const name = "metadata lost, then rolled back";
 
@@ -47,12 +48,9 @@ export async function run(context: Context): Promise<string> {
   const cluster = { namespace: NAMESPACE, name: "forgetful" };
   await kube.makeNamespace(NAMESPACE);
   try {
-    await kube.apply({
-      apiVersion: `${GROUP}/${VERSION}`,
-      kind: "Cluster",
-      metadata: cluster,
-      spec: { replicas: 3, storage: { size: "1Gi", deletionPolicy: "Delete" } },
-    });
+    await kube.apply(
+      customResource("Cluster", cluster, { replicas: 3, storage: { size: "1Gi", deletionPolicy: "Delete" } }),
+    );
     await kube.condition("Cluster", cluster, { type: "Ready" });
     const first = await context.write(cluster, "first");
     const copies = await shards(context);

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { parseAllDocuments } from "yaml";
+import { withAdmin } from "../../../harness/clients/with-admin.ts";
 import { run as runToEnd, until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import type { Place } from "../kube.ts";
@@ -57,10 +58,7 @@ async function connectsFromOutside({ kube }: Context, cluster: Place, settings: 
   const outside = listeners.filter((one) => one.name !== "internal");
   if (outside.length < 2) throw new Error(`only ${outside.length} listeners for outside have an address`);
   for (const { name: listener, bootstrap } of outside) {
-    const admin = clientOf(bootstrap, settings).admin();
-    await admin.connect();
-    const { brokers } = await admin.describeCluster();
-    await admin.disconnect();
+    const { brokers } = await withAdmin(clientOf(bootstrap, settings), (admin) => admin.describeCluster());
     for (const { host: told, port } of brokers) {
       const one = clientOf(`${told}:${port}`, settings).admin();
       await one.connect().catch((error: unknown) => {

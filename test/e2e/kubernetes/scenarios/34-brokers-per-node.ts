@@ -1,6 +1,7 @@
+import { customResource } from "../../../harness/custom-resource.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import { type Context, figuresOf, PARTITIONS } from "../context.ts";
-import { GROUP, isPodReady, nodeOf, VERSION } from "../kube.ts";
+import { isPodReady, nodeOf } from "../kube.ts";
 import { Load } from "../load.ts";
 import { roll } from "../roll.ts";
 
@@ -78,7 +79,7 @@ export async function run(context: Context): Promise<string> {
   // Data that goes with its pod lets a pod change its node.
   const place = { storage: { ephemeral: true }, rack: { topologyKey: "topology.kubernetes.io/zone" } };
   const spec = { replicas: 4, brokersPerNode: 2, ...place };
-  await kube.apply({ apiVersion: `${GROUP}/${VERSION}`, kind: "Cluster", metadata: cluster, spec });
+  await kube.apply(customResource("Cluster", cluster, spec));
   try {
     await context.makeTopic(TOPIC, cluster, { replicationFactor: 2, config: { "min.insync.replicas": "1" } });
     await scaleTo(context, 4);

@@ -1,6 +1,7 @@
+import { customResource } from "../../../harness/custom-resource.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
-import { GROUP, isPodReady, type Kube, VERSION } from "../kube.ts";
+import { isPodReady, type Kube } from "../kube.ts";
 
 export const name = "applications in another namespace, by password, token and certificate";
 
@@ -9,13 +10,6 @@ const NAMESPACE = "shop-billing";
 const AUDIENCE = `${CLUSTER.name}.${CLUSTER.namespace}.tidemark.internal`;
 const CONFIG = "/etc/kafka/client.properties";
 const PAUSE = "setInterval(() => {}, 1e6)";
-
-const resource = (kind: string, place: { namespace: string; name: string }, spec: object): object => ({
-  apiVersion: `${GROUP}/${VERSION}`,
-  kind,
-  metadata: place,
-  spec,
-});
 
 /** A pod that waits, with nothing of Kafka in it but its User's Secret and a token of its service account. */
 const application = (user: string, image: string): object => ({
@@ -55,7 +49,7 @@ async function makeAll(kube: Kube): Promise<void> {
   const both = { topics: ["invoices"], groups: [`${NAMESPACE}.*`], roles: ["Producer", "Consumer"] };
   const reading = { topics: ["invoices"], roles: ["Consumer"] };
   await kube.apply(
-    resource("Cluster", CLUSTER, {
+    customResource("Cluster", CLUSTER, {
       replicas: 1,
       storage: { ephemeral: true },
       listeners: [
@@ -65,11 +59,19 @@ async function makeAll(kube: Kube): Promise<void> {
       authorization: {},
       allowedNamespaces: { from: "Names", names: [NAMESPACE], access: [{ groups: ["{namespace}.*"] }] },
     }),
-    resource("Topic", { ...CLUSTER, name: "salaries" }, { clusterRef: { name: CLUSTER.name } }),
-    resource("Topic", { namespace: NAMESPACE, name: "invoices" }, { clusterRef: CLUSTER }),
-    resource("User", billing!, { clusterRef: CLUSTER, access: [both] }),
-    resource("User", worker!, { clusterRef: CLUSTER, authentication: { type: "ServiceAccount" }, access: [reading] }),
-    resource("User", auditor!, { clusterRef: CLUSTER, authentication: { type: "Certificate" }, access: [reading] }),
+    customResource("Topic", { ...CLUSTER, name: "salaries" }, { clusterRef: { name: CLUSTER.name } }),
+    customResource("Topic", { namespace: NAMESPACE, name: "invoices" }, { clusterRef: CLUSTER }),
+    customResource("User", billing!, { clusterRef: CLUSTER, access: [both] }),
+    customResource("User", worker!, {
+      clusterRef: CLUSTER,
+      authentication: { type: "ServiceAccount" },
+      access: [reading],
+    }),
+    customResource("User", auditor!, {
+      clusterRef: CLUSTER,
+      authentication: { type: "Certificate" },
+      access: [reading],
+    }),
     { apiVersion: "v1", kind: "ServiceAccount", metadata: worker },
   );
   for (const user of users) await kube.condition("User", user, { type: "Ready" });

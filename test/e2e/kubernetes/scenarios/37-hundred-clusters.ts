@@ -1,5 +1,6 @@
 import path from "node:path";
 import { ApiClient } from "../../../../operator/adapters/kubernetes/api-client.ts";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { BROKEN, breakages } from "../../../harness/played-cluster/breakages.ts";
 import { CROWD_MEBIBYTES, Crowd } from "../../../harness/played-cluster/crowd.ts";
 import { PlayedCluster } from "../../../harness/played-cluster/played-cluster.ts";
@@ -7,7 +8,7 @@ import { type Venue, whenSaid } from "../../../harness/played-cluster/venue.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import { killContainer, memoryOf } from "../containers.ts";
 import { type Context, PARTITIONS } from "../context.ts";
-import { GROUP, OPERATOR_NAME, type Place, VERSION } from "../kube.ts";
+import { OPERATOR_NAME, type Place } from "../kube.ts";
 import { Load } from "../load.ts";
 import { ownAddress } from "../scenario-container.ts";
 import { ON_PLAYED_NODE, PlayedNode } from "../played-node.ts";
@@ -51,7 +52,7 @@ async function venueOf({ kube, operatorNamespace: namespace }: Context): Promise
 async function makeReal({ kube, cluster }: Context): Promise<readonly Place[]> {
   const made = Array.from({ length: REAL - 1 }, (_, number) => ({ namespace: NAMESPACE, name: `real-${number}` }));
   const spec = { replicas: 3, storage: { size: "1Gi", deletionPolicy: "Delete" } };
-  await kube.apply(...made.map((metadata) => ({ apiVersion: `${GROUP}/${VERSION}`, kind: "Cluster", metadata, spec })));
+  await kube.apply(...made.map((metadata) => customResource("Cluster", metadata, spec)));
   for (const place of made) await kube.condition("Cluster", place, { type: "Ready" });
   return [cluster, ...made];
 }

@@ -1,9 +1,11 @@
-import { type Admin, Kafka, logLevel } from "kafkajs";
+import { Kafka, logLevel } from "kafkajs";
 import { topicOffsets } from "../../../harness/clients/admin-offsets.ts";
+import { withAdmin } from "../../../harness/clients/with-admin.ts";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { copyVolumes, restoreObjects, type Saved, saveObjects } from "../backup.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
-import { GROUP, type Kube, type Place, VERSION } from "../kube.ts";
+import { GROUP, type Kube, type Place } from "../kube.ts";
 
 export const name = "backup and restore, in every order and as Velero does it";
 
@@ -23,13 +25,6 @@ const CLUSTERS = [...ORDERS, VELERO];
 const BEFORE_CLUSTER = ["persistentvolumeclaims", "secrets", "configmaps", "serviceaccounts", "pods", "services"];
 const AFTER_CLUSTER = ["MetadataShard", "NetworkPolicy", "PodDisruptionBudget", "StatefulSet", "Topic", "User"];
 
-const resource = (kind: string, metadata: Place, spec: object): object => ({
-  apiVersion: `${GROUP}/${VERSION}`,
-  kind,
-  metadata,
-  spec,
-});
-
 const placesOf = (cluster: string) => ({
   cluster: { namespace: NAMESPACE, name: cluster },
   topics: [NAMESPACE, TENANT].map((namespace) => ({ namespace, name: `${cluster}-topic` })),
@@ -40,7 +35,7 @@ const placesOf = (cluster: string) => ({
 const topicOf = ({ namespace }: Place): string => `${namespace}.orders`;
 const groupOf = ({ namespace }: Place): string => `${namespace}.${READER}`;
 const topicResource = (place: Place, clusterRef: Place): object =>
-  resource("Topic", place, { clusterRef, topicName: topicOf(place), partitions: 1 });
+  customResource("Topic", place, { clusterRef, topicName: topicOf(place), partitions: 1 });
 
 function resourcesOf(clusterName: string): object[] {
   const { cluster, topics, users } = placesOf(clusterName);
@@ -48,7 +43,7 @@ function resourcesOf(clusterName: string): object[] {
     { topics: [topicOf(user)], groups: [groupOf(user)], roles: ["Producer", "Consumer"] },
   ];
   return [
-    resource("Cluster", cluster, {
+    customResource("Cluster", cluster, {
       replicas: ["ctu", VELERO].includes(clusterName) ? 2 : 1,
       security: "Secure",
       storage: { size: "1Gi", deletionPolicy: "Delete" },
@@ -57,7 +52,7 @@ function resourcesOf(clusterName: string): object[] {
       allowedNamespaces: { from: "Names", names: [TENANT], access: [{ groups: ["{namespace}.*"] }] },
     }),
     ...topics.map((topic) => topicResource(topic, cluster)),
-    ...users.map((user) => resource("User", user, { clusterRef: cluster, access: access(user) })),
+    ...users.map((user) => customResource("User", user, { clusterRef: cluster, access: access(user) })),
   ];
 }
 
@@ -90,17 +85,7 @@ async function clientsOf(kube: Kube, clusterName: string): Promise<Clients> {
   };
 }
 
-async function asAdmin<T>(kafka: Kafka, ask: (admin: Admin) => Promise<T>): Promise<T> {
-  const admin = kafka.admin();
-  try {
-    await admin.connect();
-    return await ask(admin);
-  } finally {
-    await admin.disconnect();
-  }
-}
-
-const topicsIn = ({ admin }: Clients): Promise<string[]> => asAdmin(admin, (one) => one.listTopics());
+const topicsIn = ({ admin }: Clients): Promise<string[]> => withAdmin(admin, (one) => one.listTopics());
 
 async function allReady(kube: Kube, clusterName: string): Promise<void> {
   const { cluster, topics, users } = placesOf(clusterName);
@@ -120,7 +105,7 @@ async function fill(kube: Kube, clusterName: string): Promise<Clients> {
     await producer.send({ topic, acks: -1, messages: RECORDS.map((value) => ({ value })) });
     await producer.disconnect();
     const partitions = [{ partition: 0, offset: String(COMMITTED) }];
-    await asAdmin(clients.admin, (admin) => admin.setOffsets({ groupId: groupOf(user), topic, partitions }));
+    await withAdmin(clients.admin, (admin) => admin.setOffsets({ groupId: groupOf(user), topic, partitions }));
   }
   return clients;
 }
@@ -148,7 +133,7 @@ async function checkApplications(clusterName: string, { apps }: Clients): Promis
 /** Once the operator has deleted a topic in this cluster, it has had its chance to delete the restored ones. */
 async function deletesNewTopic(kube: Kube, cluster: Place, clients: Clients): Promise<void> {
   const probe = { namespace: NAMESPACE, name: `${cluster.name}-probe` };
-  await kube.apply(resource("Topic", probe, { clusterRef: cluster }));
+  await kube.apply(customResource("Topic", probe, { clusterRef: cluster }));
   await kube.condition("Topic", probe, { type: "Ready" });
   await kube.kubectl(["--namespace", NAMESPACE, "delete", `topic.${GROUP}/${probe.name}`]);
   await until(`${probe.name} is deleted`, async () => !(await topicsIn(clients)).includes(probe.name), {
@@ -228,12 +213,12 @@ async function deleteWithoutOperator(context: Context, clients: ReadonlyMap<stri
     const [deleted, recreated] = placesOf(clusterName).topics as [Place, Place];
     await kube.condition("Topic", recreated, { type: "Ready" });
     const isDone = async (): Promise<boolean> => {
-      const [end] = await asAdmin(one.admin, (admin) => topicOffsets(admin, topicOf(recreated)));
+      const [end] = await withAdmin(one.admin, (admin) => topicOffsets(admin, topicOf(recreated)));
       return end?.high === "0" && !(await topicsIn(one)).includes(topicOf(deleted));
     };
     await until(`${clusterName}: one topic is deleted, and the other is empty`, isDone, { stepMs: 1000 });
     const isRejected = (): Promise<boolean> =>
-      asAdmin(one.apps[0]!.kafka, async () => false).catch((error: unknown) => /authenticat/i.test(String(error)));
+      withAdmin(one.apps[0]!.kafka, async () => false).catch((error: unknown) => /authenticat/i.test(String(error)));
     await until(`${clusterName}: the deleted User's password is rejected`, isRejected, { stepMs: 1000 });
   }
 }

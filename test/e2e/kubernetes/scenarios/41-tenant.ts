@@ -1,7 +1,8 @@
 import path from "node:path";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { run as runToEnd, until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
-import { GROUP, type Kube, type Place, VERSION } from "../kube.ts";
+import { GROUP, type Kube, type Place } from "../kube.ts";
 
 export const name = "a tenant with a Role in its namespace takes nothing that is not its own";
 
@@ -14,12 +15,6 @@ const ADMIN_QUOTA = 5000;
 const ALLOWED = { from: "Names", names: [TENANT], access: [{ topics: ["payments"], allow: ["Describe"] }] };
 const LIMITS = [{ topicPrefixes: ["{namespace}."], maxPartitions: 6, maxQuotas: { producerByteRate: CEILING } }];
 
-const resource = (kind: string, metadata: Place, spec: object): object => ({
-  apiVersion: `${GROUP}/${VERSION}`,
-  kind,
-  metadata,
-  spec,
-});
 const ofTenant = (objectName: string): Place => ({ namespace: TENANT, name: objectName });
 
 const RBAC = "rbac.authorization.k8s.io";
@@ -48,7 +43,7 @@ async function applied(
   { kind = "Topic", object, spec = {} }: { kind?: "Topic" | "User"; object: string; spec?: object },
   reason: string,
 ): Promise<void> {
-  const manifest = JSON.stringify(resource(kind, ofTenant(object), { clusterRef: CLUSTER, ...spec }));
+  const manifest = JSON.stringify(customResource(kind, ofTenant(object), { clusterRef: CLUSTER, ...spec }));
   await asTenant(kube, ["apply", "--filename=-"], manifest);
   const status = ["Serving", "InForce"].includes(reason) ? "True" : "False";
   await kube.condition(kind, ofTenant(object), { type: "Ready", status, reason, limitMs: 60_000 });
@@ -64,9 +59,12 @@ async function start(kube: Kube): Promise<void> {
   for (const namespace of [CLUSTER.namespace, TENANT]) await kube.makeNamespace(namespace);
   await kube.apply(
     ...role,
-    resource("Topic", ofTenant("own"), { clusterRef: CLUSTER, topicName: "team.own", partitions: 2 }),
-    resource("User", ofTenant("app"), { clusterRef: CLUSTER, access: [{ topics: ["team.own"], roles: ["Producer"] }] }),
-    resource("Cluster", CLUSTER, {
+    customResource("Topic", ofTenant("own"), { clusterRef: CLUSTER, topicName: "team.own", partitions: 2 }),
+    customResource("User", ofTenant("app"), {
+      clusterRef: CLUSTER,
+      access: [{ topics: ["team.own"], roles: ["Producer"] }],
+    }),
+    customResource("Cluster", CLUSTER, {
       replicas: 1,
       security: "Secure",
       storage: { ephemeral: true },
@@ -89,7 +87,7 @@ async function takesNoTopic(kube: Kube): Promise<void> {
   await asAdmin(kube, ["topics", "create", "payments", "--partitions", "1"]);
   await asAdmin(kube, ["produce", "payments"], "paid\n");
   const released = { ...CLUSTER, name: "released" };
-  await kube.apply(resource("Topic", released, { clusterRef: CLUSTER, deletionPolicy: "Retain" }));
+  await kube.apply(customResource("Topic", released, { clusterRef: CLUSTER, deletionPolicy: "Retain" }));
   await kube.condition("Topic", released, { type: "Ready" });
   await kube.kubectl(["--namespace", CLUSTER.namespace, "delete", `topic.${GROUP}/released`]);
   const spec = { partitions: 3, config: { "retention.ms": "1" } };

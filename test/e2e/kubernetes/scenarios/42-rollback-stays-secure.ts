@@ -1,8 +1,9 @@
 import path from "node:path";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { EARLIER_REVISION, earlierChart } from "../earlier.ts";
-import { GROUP, isPodReady, VERSION } from "../kube.ts";
+import { GROUP, isPodReady } from "../kube.ts";
 import { clientOf } from "../secured-client.ts";
 import { CHART_VALUES } from "../version-changes.ts";
 
@@ -15,12 +16,13 @@ const WAIT = ["--wait", "--timeout=120s"];
 const SECURE = { security: "Secure", allowedNamespaces: { from: "All", limits: [{ maxPartitions: 10 }] } };
 
 const applyCluster = ({ kube }: Context, spec: object): Promise<void> =>
-  kube.apply({
-    apiVersion: `${GROUP}/${VERSION}`,
-    kind: "Cluster",
-    metadata: CLUSTER,
-    spec: { replicas: BROKERS.length, storage: { size: "1Gi", deletionPolicy: "Delete" }, ...spec },
-  });
+  kube.apply(
+    customResource("Cluster", CLUSTER, {
+      replicas: BROKERS.length,
+      storage: { size: "1Gi", deletionPolicy: "Delete" },
+      ...spec,
+    }),
+  );
 
 /** The brokers that serve a client without TLS and credentials. */
 async function openBrokers({ kube }: Context): Promise<string[]> {

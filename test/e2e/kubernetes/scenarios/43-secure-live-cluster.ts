@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Kafka, logLevel } from "kafkajs";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
-import { GROUP, VERSION } from "../kube.ts";
 import { OwnAuthority } from "../own-authority.ts";
 import { clientOf, type Settings, shownBy } from "../secured-client.ts";
 
@@ -87,12 +87,8 @@ async function isRejected({ port, settings }: Client): Promise<boolean> {
   }
 }
 
-const resource = (kind: string, called: string, spec: object): object => ({
-  apiVersion: `${GROUP}/${VERSION}`,
-  kind,
-  metadata: { namespace, name: called },
-  spec,
-});
+const resource = (kind: string, called: string, spec: object): object =>
+  customResource(kind, { namespace, name: called }, spec);
 
 async function reconcile({ kube }: Context, spec: object): Promise<void> {
   await kube.apply(resource("Cluster", CLUSTER.name, { replicas: 3, storage: { size: "1Gi" }, ...spec }));

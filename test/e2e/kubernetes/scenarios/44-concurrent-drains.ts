@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { type Context, figuresOf, PARTITIONS } from "../context.ts";
-import { GROUP, isPodReady, nodeOf, VERSION } from "../kube.ts";
+import { GROUP, isPodReady, nodeOf } from "../kube.ts";
 import { Load } from "../load.ts";
 
 export const name = "drain two nodes at once, with two brokers on each and local volumes";
@@ -50,7 +51,7 @@ export async function run(context: Context): Promise<string> {
   await kube.makeNamespace(cluster.namespace);
   const storage = { size: "1Gi", deletionPolicy: "Delete" };
   const spec = { replicas: BROKERS, brokersPerNode: BROKERS_PER_NODE, storage };
-  await kube.apply({ apiVersion: `${GROUP}/${VERSION}`, kind: "Cluster", metadata: cluster, spec });
+  await kube.apply(customResource("Cluster", cluster, spec));
   try {
     await kube.condition("Cluster", cluster, { type: "Reconciled", limitMs: 240_000 });
     await context.makeTopic(TOPIC, cluster);

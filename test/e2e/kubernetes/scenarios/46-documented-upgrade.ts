@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import path from "node:path";
 import { VERSION } from "#adapters/version.ts";
 import { NEWEST_RELEASE } from "../../../harness/releases.ts";
+import { root } from "../../../harness/root.ts";
 import { importEverywhere } from "../cluster/cluster.ts";
 import { run as runProgram } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
@@ -9,8 +10,6 @@ import { earlierChart } from "../earlier.ts";
 import { CHART, changeVersions, stepToInstalled, WAIT } from "../version-changes.ts";
 
 export const name = "the upgrade of docs/how-to/upgrading.md changes the image, and can be rolled back";
-
-const root = path.join(import.meta.dirname, "../../../..");
 
 export const download = (): Promise<string> => runProgram("make", ["-C", root, "image"], { timeoutMs: 300_000 });
 

@@ -7,9 +7,10 @@ import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { NetworkingV1Api } from "@kubernetes/client-node";
 import { SESSION_HEADER } from "../../../../console/api/api.ts";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { run as runToEnd, until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
-import { GROUP, type Kube, VERSION } from "../kube.ts";
+import type { Kube } from "../kube.ts";
 import { isIngressAllowed } from "../network-policy.ts";
 
 export const name = "a secured Cluster serves schemas; a console is added, applies each user's ACLs, and is removed";
@@ -21,12 +22,8 @@ const HOST = "tools.example.org";
 const KINDS = "deployment,service,networkpolicy,secret,serviceaccount,pod";
 const SELECTOR = "app.kubernetes.io/component=console";
 
-const resource = (kind: string, name: string, spec: object): object => ({
-  apiVersion: `${GROUP}/${VERSION}`,
-  kind,
-  metadata: { namespace: NAMESPACE, name },
-  spec,
-});
+const resource = (kind: string, name: string, spec: object): object =>
+  customResource(kind, { namespace: NAMESPACE, name }, spec);
 
 const kubectl = (kube: Kube, ...args: string[]): Promise<string> => kube.kubectl(["--namespace", NAMESPACE, ...args]);
 

@@ -2,13 +2,14 @@ import path from "node:path";
 import { Kafka, logLevel } from "kafkajs";
 import { PLACE_HEADER } from "../../../../examples/demo/lanes.ts";
 import { readTopic } from "../../../../examples/demo/reader.ts";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { ACCESS_KEY, BUCKET } from "../../../harness/object-store/s3-server.ts";
 import { startBridgedStore } from "../bridged-store.ts";
 import { inNode } from "../cluster/docker.ts";
 import { run as runToEnd, until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { locationOf } from "../infrastructure/provisioner.ts";
-import { GROUP, type Kube, VERSION } from "../kube.ts";
+import type { Kube } from "../kube.ts";
 import { replaceLostDisk } from "../lost-disk.ts";
 
 export const name = "a tiered topic outgrows its volumes, loses a disk, and is read back";
@@ -62,7 +63,7 @@ async function start(context: Context, endpoint: string): Promise<void> {
     objectStore: { endpoint, bucket: BUCKET, forcePathStyle: true, credentials: { secretName: "s3" } },
     config: { "log.retention.check.interval.ms": 1000, "remote.log.manager.task.interval.ms": 1000 },
   };
-  await kube.apply({ apiVersion: `${GROUP}/${VERSION}`, kind: "Cluster", metadata: CLUSTER, spec });
+  await kube.apply(customResource("Cluster", CLUSTER, spec));
   await kube.condition("Cluster", CLUSTER, { type: "Ready" });
   await kube.condition("Cluster", CLUSTER, { type: "ObjectStoreReady", status: "False", reason: "AccessDenied" });
   const before = await kube.brokerProcesses(CLUSTER);
@@ -83,7 +84,6 @@ async function start(context: Context, endpoint: string): Promise<void> {
  * @returns the highest usage of a volume.
  */
 async function write({ kube }: Context, bootstrap: string): Promise<number> {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   const kafka = new Kafka({ brokers: [bootstrap], logLevel: logLevel.NOTHING });
   const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1, allowAutoTopicCreation: false });
   await producer.connect();

@@ -1,10 +1,12 @@
-import { type Admin, Kafka, logLevel } from "kafkajs";
+import { Kafka, logLevel } from "kafkajs";
+import { withAdmin } from "../../../harness/clients/with-admin.ts";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { ACCESS_KEY, BUCKET } from "../../../harness/object-store/s3-server.ts";
 import { saveObjects } from "../backup.ts";
 import { startBridgedStore } from "../bridged-store.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
-import { GROUP, type Kube, type Place, VERSION } from "../kube.ts";
+import type { Kube, Place } from "../kube.ts";
 
 export const name = "a namespace is deleted with its volumes, and restored from the bucket by one file";
 export { installSeaweedFs as download } from "../../../harness/object-store/seaweedfs.ts";
@@ -17,13 +19,6 @@ const GROUP_ID = "readers";
 const RECORDS = Array.from({ length: 1000 }, (_, index) => `record ${index}`);
 const COMMITTED = 400;
 const LIMIT_MS = 150_000;
-
-const resource = (kind: string, metadata: Place, spec: object): object => ({
-  apiVersion: `${GROUP}/${VERSION}`,
-  kind,
-  metadata,
-  spec,
-});
 
 const bucketAt = (endpoint: string, prefix: string): object => ({
   endpoint,
@@ -46,9 +41,9 @@ function manifestOf(cluster: Place, spec: object): object[] {
       metadata: { namespace, name: "s3" },
       stringData: { AWS_ACCESS_KEY_ID: ACCESS_KEY.accessKeyId, AWS_SECRET_ACCESS_KEY: ACCESS_KEY.secretAccessKey },
     },
-    resource("Topic", { namespace, name: TOPIC }, { clusterRef, partitions: 1 }),
-    resource("User", { namespace, name: USER }, { clusterRef, access }),
-    resource("Cluster", cluster, {
+    customResource("Topic", { namespace, name: TOPIC }, { clusterRef, partitions: 1 }),
+    customResource("User", { namespace, name: USER }, { clusterRef, access }),
+    customResource("Cluster", cluster, {
       storage: { size: "1Gi", deletionPolicy: "Delete" },
       resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "512Mi" } },
       config: { "group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 1 },
@@ -85,16 +80,6 @@ async function clientsOf(kube: Kube, { namespace, name }: Place): Promise<Client
   };
 }
 
-async function asAdmin<T>(kafka: Kafka, ask: (admin: Admin) => Promise<T>): Promise<T> {
-  const admin = kafka.admin();
-  try {
-    await admin.connect();
-    return await ask(admin);
-  } finally {
-    await admin.disconnect();
-  }
-}
-
 async function allReady(kube: Kube, cluster: Place): Promise<void> {
   const ready = { type: "Ready", limitMs: LIMIT_MS };
   await kube.condition("Cluster", cluster, ready);
@@ -114,12 +99,11 @@ const TOOL_ACL = {
 };
 
 async function fill({ admin, app }: Clients): Promise<void> {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   const producer = app.producer({ allowAutoTopicCreation: false });
   await producer.connect();
   await producer.send({ topic: TOPIC, acks: -1, messages: RECORDS.map((value) => ({ value })) });
   await producer.disconnect();
-  await asAdmin(admin, async (one) => {
+  await withAdmin(admin, async (one) => {
     await one.setOffsets({ groupId: GROUP_ID, topic: TOPIC, partitions: [{ partition: 0, offset: `${COMMITTED}` }] });
     await one.createAcls({ acl: [TOOL_ACL] });
   });
@@ -132,7 +116,7 @@ async function backedUp(kube: Kube, { admin }: Clients): Promise<void> {
   let changes = 0;
   const isCovered = async (): Promise<boolean> => {
     const partitions = [{ partition: 0, offset: `${changes++}` }];
-    await asAdmin(admin, (one) => one.setOffsets({ groupId: "clock", topic: TOPIC, partitions }));
+    await withAdmin(admin, (one) => one.setOffsets({ groupId: "clock", topic: TOPIC, partitions }));
     const where = ["--namespace", SOURCE.namespace, "get", `tmc/${SOURCE.name}`];
     return Date.parse(await kube.kubectl([...where, "--output=jsonpath={.status.backup.to}"])) > writtenMs;
   };
@@ -163,7 +147,7 @@ async function read(app: Kafka, first: number): Promise<void> {
 async function check({ admin, app }: Clients): Promise<void> {
   await read(app, COMMITTED);
   await read(app, 0);
-  const { resources } = await asAdmin(admin, (one) => one.describeAcls(TOOL_ACL));
+  const { resources } = await withAdmin(admin, (one) => one.describeAcls(TOOL_ACL));
   if (resources.length !== 1) throw new Error("the ACL that a tool created is missing");
 }
 

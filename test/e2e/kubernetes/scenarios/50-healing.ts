@@ -1,7 +1,8 @@
+import { customResource } from "../../../harness/custom-resource.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { inSyncOnNodes, killForGood, TOPIC, withHealingCluster } from "../healing.ts";
-import { GROUP, nodeOf, type Resource, VERSION } from "../kube.ts";
+import { nodeOf, type Resource } from "../kube.ts";
 
 export const name = "heal a broker that cannot start, stall a scale-down, rename a Topic, lose a second broker";
 
@@ -30,7 +31,7 @@ async function renameTopic({ kube }: Context): Promise<void> {
   const old = await kube.condition("Topic", { namespace, name: TOPIC }, { type: "Ready" });
   const renamed = { namespace, name: `${TOPIC}-renamed` };
   const spec = { ...old.spec, topicName: TOPIC };
-  await kube.apply({ apiVersion: `${GROUP}/${VERSION}`, kind: "Topic", metadata: renamed, spec });
+  await kube.apply(customResource("Topic", renamed, spec));
   await kube.condition("Topic", renamed, { type: "Ready", status: "False", reason: "ResourceConflict" });
   await kube.kubectl(["--namespace", namespace, "delete", `topic/${TOPIC}`, "--timeout=30s"]);
   const idOf = ({ status }: Resource): unknown => status?.["topicId"];

@@ -83,7 +83,6 @@ const DISASTERS: readonly Disaster[] = [
 ];
 
 async function strike(kube: Kube, disaster: Disaster, acked: string[]): Promise<void> {
-  process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
   const producer = kafka.producer({ allowAutoTopicCreation: false });
   const write = async (): Promise<void> => {
     const values = Array.from({ length: 1000 }, (_, index) => `record ${acked.length + index}`);

@@ -3,12 +3,13 @@ import path from "node:path";
 import { connect } from "node:tls";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { parseAllDocuments } from "yaml";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { RELEASES } from "../../../harness/releases.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { earlierChart } from "../earlier.ts";
 import { gatewayCrdOptions, SniGateway } from "../gateway.ts";
-import { GROUP, VERSION } from "../kube.ts";
+import { GROUP } from "../kube.ts";
 
 export const name = "a client reaches every broker through one SNI proxy, and a rollback exposes nothing";
 export { gatewayCrdOptions as download } from "../gateway.ts";
@@ -131,7 +132,7 @@ async function publicServices({ kube }: Context): Promise<string[]> {
 /** Changes the listener of a one-broker Cluster, and waits until its two Services have followed. */
 async function setListener(context: Context, fields: object, expected: string): Promise<void> {
   const spec = { replicas: 1, storage: { ephemeral: true }, listeners: [{ name: "cloud", port: 9094, ...fields }] };
-  await context.kube.apply({ apiVersion: `${GROUP}/${VERSION}`, kind: "Cluster", metadata: BALANCED, spec });
+  await context.kube.apply(customResource("Cluster", BALANCED, spec));
   await context.kube.condition("Cluster", BALANCED, { type: "Reconciled" });
   const isApplied = async (): Promise<boolean> => (await publicServices(context)).join() === `${expected},${expected}`;
   await until(`both Services are ${expected}`, isApplied);

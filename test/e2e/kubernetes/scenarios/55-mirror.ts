@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import path from "node:path";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { run as runToEnd, until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
-import { GROUP, type Kube, VERSION } from "../kube.ts";
+import { GROUP, type Kube } from "../kube.ts";
 
 export const name = "a secured Cluster mirrors another; one topic is promoted as declared, one after the source's loss";
 
@@ -15,12 +16,8 @@ const SECURED = { replicas: 1, storage: { ephemeral: true }, security: "Secure" 
 const KINDS = "deployment,service,networkpolicy,secret,serviceaccount,pod";
 const SELECTOR = "app.kubernetes.io/component=mirror";
 
-const resource = (kind: string, name: string, spec: object): object => ({
-  apiVersion: `${GROUP}/${VERSION}`,
-  kind,
-  metadata: { namespace: NAMESPACE, name },
-  spec,
-});
+const resource = (kind: string, name: string, spec: object): object =>
+  customResource(kind, { namespace: NAMESPACE, name }, spec);
 
 function tidemark({ kubeconfigFile }: Kube, cluster: { name: string }, args: string[], input = ""): Promise<string> {
   const command = path.join(import.meta.dirname, "../../../../cli/main.ts");

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { SECOND_CLASS } from "../infrastructure/switches.ts";
-import { GROUP, VERSION } from "../kube.ts";
 import { LIGHT } from "../load.ts";
 import { keepingRedundancy, whileWriting, ZONE_LABEL } from "../redundancy.ts";
 import { claimsOf, countDeletions, killOperator, PATIENTLY, reported } from "../volumes.ts";
@@ -37,7 +37,7 @@ export async function run(context: Context): Promise<string> {
   const { kube } = context;
   await kube.makeNamespace(cluster.namespace);
   try {
-    await kube.apply({ apiVersion: `${GROUP}/${VERSION}`, kind: "Cluster", metadata: cluster, spec });
+    await kube.apply(customResource("Cluster", cluster, spec));
     await reported(context, cluster, { type: "Reconciled" });
     const single = await context.write(cluster, "single", { spec: UNREPLICATED });
     await context.makeTopic(TOPIC, cluster, { partitions: PARTITIONS });

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
-import { GROUP, isPodReady, VERSION } from "../kube.ts";
+import { GROUP, isPodReady } from "../kube.ts";
 import { claimsOf, PATIENTLY, reported, switchResizer } from "../volumes.ts";
 
 export const name = "rescue the volume of a deleted PVC, and correct a size that is too large";
@@ -67,7 +68,7 @@ export async function run(context: Context): Promise<string> {
   const { kube } = context;
   await kube.makeNamespace(cluster.namespace);
   try {
-    await kube.apply({ apiVersion: `${GROUP}/${VERSION}`, kind: "Cluster", metadata: cluster, spec });
+    await kube.apply(customResource("Cluster", cluster, spec));
     await reported(context, cluster, { type: "Reconciled" });
     const { target, ackedOf } = await context.write(cluster, "single", { spec: UNREPLICATED });
     await deleteAndRescue(context);

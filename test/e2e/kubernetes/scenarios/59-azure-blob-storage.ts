@@ -1,10 +1,11 @@
 import { AZURE_ACCOUNT_KEY } from "#contract/object-store-settings.ts";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { BUCKET } from "../../../harness/object-store/s3-server.ts";
 import { AZURE_ACCOUNT, startAzurite } from "../../../harness/object-store/azurite.ts";
 import { startBridgedStore } from "../bridged-store.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
-import { GROUP, type Kube, type Place, VERSION } from "../kube.ts";
+import type { Kube, Place } from "../kube.ts";
 
 export const name = "a Cluster on Azure Blob Storage reloads its key, is deleted, and restores itself";
 export { installAzurite as download } from "../../../harness/object-store/azurite.ts";
@@ -37,7 +38,7 @@ async function apply(kube: Kube, { endpoint, key }: Azure, more: object = {}): P
       metadata: { ...CLUSTER, name: "azure" },
       stringData: { [AZURE_ACCOUNT_KEY]: key },
     },
-    { apiVersion: `${GROUP}/${VERSION}`, kind: "Cluster", metadata: CLUSTER, spec },
+    customResource("Cluster", CLUSTER, spec),
   );
 }
 

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { LIMITED_CLASS } from "../infrastructure/switches.ts";
-import { GROUP, VERSION } from "../kube.ts";
 import { claimsOf, PATIENTLY, reported } from "../volumes.ts";
 
 export const name = "volumes grow automatically while a producer writes three times their size";
@@ -59,7 +59,7 @@ export async function run(context: Context): Promise<string> {
   await kube.makeNamespace(cluster.namespace);
   try {
     const spec = { replicas: 3, storage };
-    await kube.apply({ apiVersion: `${GROUP}/${VERSION}`, kind: "Cluster", metadata: cluster, spec });
+    await kube.apply(customResource("Cluster", cluster, spec));
     await reported(context, cluster, { type: "Reconciled" });
     await context.makeTopic(TOPIC, cluster, { partitions: 1 });
     const processes = await kube.brokerProcesses(cluster);

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { requirePrograms } from "#testing/system-packages.ts";
 import { Run } from "#testing/tidemark.ts";
+import { customResource } from "../../../harness/custom-resource.ts";
 import { javaArguments, requiredJars } from "../../../harness/systems/jars.ts";
 import { run as runProgram, until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
-import { GROUP, isPodReady, type Place, VERSION } from "../kube.ts";
+import { isPodReady, type Place } from "../kube.ts";
 import { adminCredentials } from "../secured-client.ts";
 
 export const name = "kcat and Java use an open and a secure Cluster through tidemark port-forward";
@@ -132,7 +133,7 @@ async function secureWithScaleUp(context: Context): Promise<number> {
   const spec = { replicas: 1, security: "Secure", storage: { ephemeral: true } };
   await kube.makeNamespace(SECURE.namespace);
   try {
-    await kube.apply({ apiVersion: `${GROUP}/${VERSION}`, kind: "Cluster", metadata: SECURE, spec });
+    await kube.apply(customResource("Cluster", SECURE, spec));
     await kube.condition("Cluster", SECURE, { type: "Ready", limitMs: LIMIT_MS });
     const { username, password } = await adminCredentials(kube, SECURE);
     const module = "org.apache.kafka.common.security.scram.ScramLoginModule";
