@@ -77,10 +77,7 @@ beforeAll(async () => {
 
 afterEach(() => void jest.restoreAllMocks());
 
-afterAll(async () => {
-  for (const { admin } of [source, target]) admin?.close();
-  await Promise.all([source.dispose(), target.dispose()]);
-});
+afterAll(() => Promise.all([source.dispose(), target.dispose()]));
 
 test("a reset is copied, a deletion is reported, and an absence from a list is neither", async () => {
   for (const offset of [50n, 10n]) {
