@@ -114,6 +114,12 @@ function staleConditions(state: State): string[] {
   );
 }
 
+/** After an outage, the operator's backoff delays the status of the last edit. */
+function isStatusCurrent({ kubernetes }: VolumeWorld): boolean {
+  const { metadata, status } = kubernetes.see("Cluster", "shop")!;
+  return (status as { observedGeneration?: number }).observedGeneration === metadata.generation;
+}
+
 /** Everything that separates the Cluster from its spec. */
 export function differencesOf(state: State): string[] {
   const { world, manifest } = state;
@@ -139,5 +145,6 @@ export function differencesOf(state: State): string[] {
     ...(isTemplateDue && differs(templateClaim, manifest) ? ["the claim template differs from the spec"] : []),
     ...(template === null ? ["there is no StatefulSet"] : []),
     ...staleConditions(state),
+    ...(isStatusCurrent(world) ? [] : ["the status is of an earlier generation"]),
   ];
 }

@@ -294,6 +294,15 @@ test.each<[string, Partial<Setup>, Event[]]>([
       loseDisk(0, "annotate"),
     ],
   ],
+  [
+    "a maxSize that cannot be reached, and is set during an outage",
+    {},
+    [
+      wait(24.5),
+      { kind: "outage", calls: ["get", "apply", "status", "create", "patch", "delete", "list Node"], seconds: 17 },
+      { kind: "maxSize", isSet: true },
+    ],
+  ],
 ])("the operator converges after %s", async (_, setup, events) => {
   const run = new Run({ setup: { storageClass: "local", nodes: 2, ...setup }, events });
   expect(await run.execute()).toBeNull();
