@@ -1,6 +1,8 @@
 import { expect, jest, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
+import type { Event } from "../machine/events.ts";
 import * as leaders from "../machine/next-row/leader.ts";
+import { ids, rowWith } from "../machine/testing/rows.ts";
 
 // An injected bug: broker 3 wins every election of partition 0, whatever its standing.
 const chooseLeader: typeof leaders.chooseLeader = (state, draft, election) => {
@@ -10,6 +12,8 @@ const chooseLeader: typeof leaders.chooseLeader = (state, draft, election) => {
 };
 jest.unstable_mockModule("../machine/next-row/leader.ts", () => ({ ...leaders, chooseLeader }));
 const { FakeBroker, TestCluster } = await import("../testing/cluster.ts");
+const { decide } = await import("../machine/decide.ts");
+const { stateWith } = await import("../machine/testing/partition-state.ts");
 
 /** Broker 3 is down and out of sync, and then the leader of both partitions dies. */
 async function afterFailover(options: { isRejectedElectionFatal: boolean }) {
@@ -32,6 +36,18 @@ test("a leader without grounds leaves only its partition offline, and is counted
     { leader: 2, isr: [2] },
   ]);
   expect({ condition, rejectedElections, ends }).toEqual({ condition: "active", rejectedElections: 1, ends: [] });
+});
+
+test("a log conflict whose election is rejected does not count as resolved", () => {
+  const row = rowWith({ isr: ids(1, 2) });
+  const state = { ...stateWith(row), onElectionRejected: () => {} };
+  const { topicId, partition, leaderEpoch } = row;
+  const followerEpoch = state.brokers.get(brokerId(2))!.epoch;
+  const conflict = { topicId, partition, leaderEpoch, follower: brokerId(2), followerEpoch, isCommitted: true };
+  const event = { kind: "conflictChecked", broker: row.leader, conflict, verdict: "resigned", followers: ids() };
+  const { commits, answer } = decide(state, event as Event);
+  expect(commits).toMatchObject([[{ row: { leader: -1 } }]]);
+  expect(answer).toEqual({ kind: "moved", isMoved: false });
 });
 
 test("in tests, a leader without grounds ends the controller", async () => {

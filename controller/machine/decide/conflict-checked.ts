@@ -6,7 +6,7 @@ import type { Intent } from "../next-row/intent.ts";
 import { changesBetween, nextRow, rowChanges } from "../next-row/next-row.ts";
 import { canReportEnd } from "../offline-partitions.ts";
 import { withIncomplete } from "../standing/transitions.ts";
-import { isAlive, partitionOf, type State } from "../state.ts";
+import { hasLeader, isAlive, partitionOf, type State } from "../state.ts";
 
 type Checked = Extract<Event, { kind: "conflictChecked" }>;
 
@@ -16,8 +16,10 @@ export function decideConflictChecked(state: State, event: Checked): Decision {
   const row = partitionOf(state, conflict);
   if (row === null || row.leader !== broker || row.leaderEpoch !== conflict.leaderEpoch) return decided([]);
   if (verdict === "resigned") {
-    const next = nextRow(state, row, intentAfterResignation(state, row, event));
-    return decided(changesBetween(row, next), { kind: "moved", isMoved: next.leader !== broker });
+    const intent = intentAfterResignation(state, row, event);
+    const next = nextRow(state, row, intent);
+    const isRejected = intent.election?.kind === "conflict" && !hasLeader(next);
+    return decided(changesBetween(row, next), { kind: "moved", isMoved: next.leader !== broker && !isRejected });
   }
   // Records that an earlier lossy election discarded are already counted.
   const isLoss = verdict === "superseded" && conflict.isCommitted;
