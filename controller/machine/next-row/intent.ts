@@ -10,6 +10,7 @@ export interface Intent {
   readonly draft?: PartitionRow;
   /** The leader must not stay, although it is alive and in the ISR. */
   readonly deposesLeader?: boolean;
+  /** Absent: the ISR and the ELR stay as the draft has them. */
   readonly membership?: IsrChange | undefined;
   /** Absent: the leader stays, or the partition stays offline. */
   readonly election?: Election | undefined;

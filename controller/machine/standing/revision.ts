@@ -45,6 +45,7 @@ function withCurrentComparison(row: PartitionRow): PartitionRow {
     ...rest,
     ...(uncompared.length === 0 ? {} : { uncompared }),
     ...(missingEnd === undefined || row.leader !== NO_BROKER ? {} : { missingEnd }),
+    // The draft still has the old leader epoch, while an election's `missedDeletion` already has the new one.
     ...(missedDeletion !== undefined && missedDeletion.leaderEpoch >= row.leaderEpoch ? { missedDeletion } : {}),
     ...(knownLoss !== undefined && knownLoss.lossyEpoch === row.lossyEpoch ? { knownLoss } : {}),
   };
