@@ -303,6 +303,11 @@ test.each<[string, Partial<Setup>, Event[]]>([
       { kind: "maxSize", isSet: true },
     ],
   ],
+  [
+    "a lost disk with a mistyped class while an expansion is rejected",
+    { hasAutoscaler: true },
+    [mistypeClass, { kind: "storage", storage: { size: "3Gi", replaceOutdatedVolumes: false } }, loseDisk(0)],
+  ],
 ])("the operator converges after %s", async (_, setup, events) => {
   const run = new Run({ setup: { storageClass: "local", nodes: 2, ...setup }, events });
   expect(await run.execute()).toBeNull();

@@ -52,7 +52,7 @@ import { isAnyBlocked, isAnyOverdue, missingBrokers } from "./missing-brokers.ts
 import { objectStoreReadyOf } from "./object-store-condition.ts";
 import { operatorMemoryOf, startingOf } from "./operator-conditions.ts";
 import { type BrokerPod, cannotStart } from "../observation/pods.ts";
-import { firstSidecarProblem, podProblem, stalledPodOf, withPodProblem } from "./pod-problem.ts";
+import { firstSidecarProblem, podProblem, stalledPodOf, volumeProblem, withPodProblem } from "./pod-problem.ts";
 import { recoveryRefusal } from "./recovery-request.ts";
 import { resourcesCompleteOf } from "./resources-condition.ts";
 import { restoredOf, restoreStatusOf, retentionPausedOf, unrestoredOf } from "./restore-status.ts";
@@ -312,7 +312,9 @@ function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: H
   const scaling = scale.conditionState && withPodProblem(scale.conditionState, observed);
   if (scaling !== null && updateRevisionOf(observed.statefulSet) === null) return scaling;
   if (roll.kind === "wait") {
-    const { reason, message, needsAdministrator = false } = roll;
+    const { reason, needsAdministrator = false } = roll;
+    const awaited = reason === "WaitingForBroker" ? observed.pods.filter(cannotStart) : [];
+    const message = `${roll.message}${awaited.map((pod) => volumeProblem(observed, pod)).find(Boolean) ?? ""}`;
     return { ...condition(reason === "Rolling" ? "True" : "False", reason, message), needsAdministrator };
   }
   if (roll.kind === "replace") return condition("True", "Rolling", roll.message);

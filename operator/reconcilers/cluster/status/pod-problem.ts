@@ -1,7 +1,7 @@
 import { namesOf } from "../../../specs/naming.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 import type { ClusterObserved } from "../observation/cluster-observed.ts";
-import { cannotStart, isPermanentlyStuck, sidecarProblemOf } from "../observation/pods.ts";
+import { type BrokerPod, cannotStart, isPermanentlyStuck, sidecarProblemOf } from "../observation/pods.ts";
 import type { ReplacePlan } from "../plans/replace-plan.ts";
 
 type ObservedParts = Pick<ClusterObserved, "pods" | "cluster" | "claims">;
@@ -10,15 +10,20 @@ export const firstSidecarProblem = (pods: ClusterObserved["pods"]): string | und
   pods.map(sidecarProblemOf).find((problem) => problem !== null);
 
 /** The reason that Kubernetes reports for a pod that does not start. */
-export function podProblem({ pods, cluster, claims }: ObservedParts): string {
+export function podProblem(observed: ObservedParts): string {
+  const { pods } = observed;
   const pod = pods.find((one) => !one.isRunning && one.waitsFor !== null);
   if (pod === undefined) return ` ${firstSidecarProblem(pods) ?? ""}`.trimEnd();
+  const why = pod.waitsMessage === "" ? "" : ` (${pod.waitsMessage})`;
+  return ` Pod ${pod.name} is waiting: ${pod.waitsFor}${why}.${volumeProblem(observed, pod)}`;
+}
+
+/** A sentence about the pod's unbound PVC, or "". The scheduler's message names neither its class nor its size. */
+export function volumeProblem({ cluster, claims }: ObservedParts, pod: BrokerPod): string {
   const pending = claims.find(({ isPending, name }) => isPending && name.endsWith(pod.name));
   const storageClass = pending?.storageClass ?? cluster.spec.storage?.storageClass ?? "the default";
   const advice = `check the size ${pending?.requested} and StorageClass ${storageClass}`;
-  const volume = pending === undefined ? "" : ` PVC ${pending.name} is waiting for a volume; ${advice}.`;
-  const why = pod.waitsMessage === "" ? "" : ` (${pod.waitsMessage})`;
-  return ` Pod ${pod.name} is waiting: ${pod.waitsFor}${why}.${volume}`;
+  return pending === undefined ? "" : ` PVC ${pending.name} is waiting for a volume; ${advice}.`;
 }
 
 export const withPodProblem = (state: ConditionState, observed: ObservedParts): ConditionState =>
