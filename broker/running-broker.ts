@@ -123,6 +123,7 @@ export class RunningBroker {
   /** Partitions that have lost records or their directory. Every registration reports them to the controller. */
   damaged: readonly PartitionName[] = [];
   readonly #base: BrokerBase;
+  readonly #wal: LogFolders["wal"];
   readonly #config: EffectiveConfig;
   readonly #memory: StateMemory;
   readonly #scheduler: Scheduler;
@@ -174,6 +175,7 @@ export class RunningBroker {
       verifiesAllReads: this.#config.ofBroker().logVerifyAllReadsEnable,
       onFailure: (path, error) => this.replicas.onFolderFailure(path, error),
     });
+    this.#wal = logs.wal;
     const services = newRemote?.(this.#remoteHost());
     this.remote = services?.remote ?? null;
     this.tiering = services?.tiering ?? null;
@@ -230,7 +232,7 @@ export class RunningBroker {
   }
 
   /** Services stop in reverse order, so connections are the first to be closed. */
-  #newServices({ backgroundSync }: LogFolders): Services {
+  #newServices({ backgroundSync, wal }: LogFolders): Services {
     const { replicas, context, peers } = this;
     const { ports, metrics } = this.#base;
     const { clock, disk } = ports;
@@ -245,6 +247,10 @@ export class RunningBroker {
       // These two close after the replicas: a repair ends with its log, and a removal may still set records aside.
       this.repair,
       this.setAside,
+      {
+        start: () => wal.start({ isEnabled: () => context.config().logWalEnable, onBug: this.#base.onBug }),
+        close: () => wal.close(),
+      },
       { start: () => replicas.start(), close: () => undisturbed(disk, () => replicas.stop(), { isShutdown: true }) },
       {
         start: () => backgroundSync.start(clock, () => context.config().logUnsyncedAgeMsMax),
@@ -296,7 +302,10 @@ export class RunningBroker {
       lookAtDisk: async () => (await ports.disk.space?.()) ?? null,
       limitReservations: ports.disk.limitReservations?.bind(ports.disk),
       onDiskShortage: () => session.hurryHeartbeat(),
-      onSpaceChecked: (result) => replicas.onSpaceChecked(result),
+      onSpaceChecked: (result) => {
+        replicas.onSpaceChecked(result);
+        this.#wal.onSpaceChecked({ isShort: result.isShort, spareBytes: result.copyBytesMax });
+      },
       keepsFirstUser: (setup.security?.logins.size ?? 0) > 0,
       heapLimitBytes: setup.heapLimitBytes,
       relieveMemory: ports.relieveMemory,

@@ -35,7 +35,10 @@ import { PartitionLog } from "../storage/partition-log.ts";
 import { decodePartitionMetadata } from "../storage/files/partition-metadata.ts";
 import type { Quarantine } from "../storage/repair/quarantine.ts";
 import { SharedStorage } from "../storage/shared-storage.ts";
+import { WAL_LIMITS, type WalLimits } from "../storage/wal/wal-limits.ts";
+import type { WriteAheadLog } from "../storage/wal/write-ahead-log.ts";
 import type { BackgroundSync } from "../storage/write/background-sync.ts";
+import { newWriteAheadLog, replayAtStart } from "./directory-wal.ts";
 
 /** Logs that are opened at the same time: enough to keep the disk busy, few enough to bound memory. */
 const OPENED_AT_ONCE = 8;
@@ -58,6 +61,7 @@ type Opening = Pick<
 
 /** The partitions of one data folder, for replication to open, remove and checkpoint. */
 export class LogFolders implements LogStore {
+  readonly wal: WriteAheadLog;
   readonly #ports: LogFoldersPorts;
   readonly #folder: DataFolder;
   readonly #shared: SharedStorage;
@@ -74,6 +78,7 @@ export class LogFolders implements LogStore {
       mayLeaveOut = false,
       verifiesAllReads = false,
       onFailure = () => undefined,
+      walLimits = WAL_LIMITS,
     }: {
       /**
        * Recovery may leave out a directory whose topic id cannot be read: the caller notices that the partition is
@@ -84,6 +89,7 @@ export class LogFolders implements LogStore {
       verifiesAllReads?: boolean;
       /** Called when a background write or fsync of a log fails. */
       onFailure?: (folder: string, error: unknown) => void;
+      walLimits?: WalLimits;
     } = {},
   ) {
     this.#ports = ports;
@@ -95,6 +101,8 @@ export class LogFolders implements LogStore {
       slices: new TimeSlices(ports.clock),
       verifiesAllReads,
     });
+    this.wal = newWriteAheadLog(ports, { folder, shared: this.#shared, limits: walLimits });
+    this.#shared.wal = this.wal;
     this.#shared.lowerSyncedEnd = (path, end) => folder.lowerSyncedEnd(path, end);
     this.#shared.hasStoredTopicId = (path, topicId) => folder.hasStoredTopicId(path, topicId);
     this.#shared.files.onFailure = (error, path) => onFailure(path.slice(0, path.indexOf("/")), error);
@@ -102,6 +110,7 @@ export class LogFolders implements LogStore {
 
   async recover(configOf: (topic: string) => LogConfig): Promise<StoredPartition[]> {
     const folders = await this.#folder.partitions();
+    await replayAtStart(this.wal, this.#folder, folders);
     const stored: StoredPartition[] = [];
     for (let from = 0; from < folders.length; from += OPENED_AT_ONCE) {
       const opened = await Promise.all(
@@ -145,6 +154,7 @@ export class LogFolders implements LogStore {
   async #recoverOne(found: PartitionFolder, config: LogConfig): Promise<StoredPartition | null> {
     const { folder, topic, partition, topicId, summary } = found;
     if (topicId === null) {
+      if (this.wal.mayHaveEntries(folder)) await this.wal.releaseLog(folder, { mayGiveUp: true });
       const aside = await this.#folder.setAside(folder, null);
       this.#ports.logger.warn("partition directory has no topic id; moved aside as a stray directory", {
         folder,
@@ -202,6 +212,7 @@ export class LogFolders implements LogStore {
   async #replace(name: StoredName, { config, why }: { config: LogConfig; why: string }): Promise<StoredPartition> {
     const folder = folderOf(name.topic, name.partition);
     this.#ports.logger.warn("cannot open a partition directory; replicating the partition again", { folder, why });
+    if (this.wal.mayHaveEntries(folder)) await this.wal.releaseLog(folder, { mayGiveUp: true });
     const content = await readOrDamaged(this.#ports.disk, `${folder}/${METADATA_NAME}`);
     const topicId = content === null ? null : decodePartitionMetadata(content);
     // The records of another topic may be their only copy.
@@ -228,6 +239,7 @@ export class LogFolders implements LogStore {
     const { topic, topicId, partition } = name;
     const folder = folderOf(topic, partition);
     if (opening.hasFailed === true && opening.isIdKnown !== true) await this.#folder.restoreTopicId(folder, topicId);
+    if (this.wal.mayHaveEntries(folder)) await this.wal.releaseLog(folder, { mayGiveUp: false });
     const known = this.#folder.checkpointOf(folder);
     const stored = (known?.topicId ?? topicId) === topicId ? known : null;
     const checkpoint = stored && checkpointForRecovery(stored);
@@ -346,6 +358,7 @@ export class LogFolders implements LogStore {
   async #orLeave({ topic, topicId, partition }: StoredName, move: () => Promise<unknown>): Promise<void> {
     const folder = folderOf(topic, partition);
     try {
+      if (this.wal.mayHaveEntries(folder)) await this.wal.releaseLog(folder, { mayGiveUp: true });
       await move();
       this.#forgetFailure(folder);
     } catch (error) {

@@ -1,5 +1,7 @@
 import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
+import { DONE } from "#base/empty.ts";
+import { isTidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { AbortedTransactions } from "./producers/aborted-transactions.ts";
@@ -7,6 +9,8 @@ import type { CompactedLog } from "./compaction/log-compaction.ts";
 import { LogDamage } from "./damage/log-damage.ts";
 import { verifySegment } from "./damage/segment-verification.ts";
 import { SegmentIndexes } from "./indexes/segment-indexes.ts";
+import type { WalSegment } from "./wal/commit-format.ts";
+import { type LinkedLog, WalLink } from "./wal/wal-link.ts";
 import { InheritedTail } from "./write/inherited-tail.ts";
 import type { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import { type LogConfig, mustSync } from "./log-config.ts";
@@ -16,7 +20,7 @@ import { LogPersistence } from "./write/log-persistence.ts";
 import { LogReader } from "./read/log-reader.ts";
 import type { LoadedLog } from "./recovery/log-recovery.ts";
 import { removeUnconfirmed } from "./recovery/unconfirmed-tail.ts";
-import { LogSyncer, type SyncedLog } from "./write/log-syncer.ts";
+import { LogSyncer, type SyncedLog, syncSegment } from "./write/log-syncer.ts";
 import { LogTurns } from "./log-turns.ts";
 import { LogWriter, type WrittenLog } from "./write/log-writer.ts";
 import { OffsetWaiters } from "./offset-waiters.ts";
@@ -27,7 +31,7 @@ import { canCloseStateGap, closeStateGap } from "./producers/state-rebuild.ts";
 import type { Tiers } from "./remote/tiers-state.ts";
 import type { Segment } from "./segment.ts";
 import { isSyncLimited, SyncSchedule } from "./write/sync-schedule.ts";
-import { Tail, TAIL_BYTES_MAX } from "./write/tail.ts";
+import { Tail, TAIL_BYTES_MAX, type TailWrite } from "./write/tail.ts";
 import { unlessFull } from "./files/unless-full.ts";
 
 /** Hears what becomes of the records that were appended to a log. */
@@ -44,7 +48,7 @@ export interface LogListener {
  * What the parts of one log share, and the way of its records from memory to the platter. A broker has thousands of
  * logs. So the parts get this one object in the place of callbacks, and those that few logs need are made at first use.
  */
-export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
+export class LogCore implements WrittenLog, SyncedLog, CompactedLog, LinkedLog {
   readonly folder: LogFolder;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -70,6 +74,8 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   /** Null if there is none, or it was written again. */
   #inherited: InheritedTail | null = null;
   #syncer: LogSyncer | null = null;
+  /** Null until the log first uses the write-ahead log. */
+  #wal: WalLink | null = null;
   #schedule: SyncSchedule | null = null;
   #writtenWaiters: OffsetWaiters | null = null;
   #isEpochSaveQueued = false;
@@ -177,6 +183,38 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     });
   }
 
+  logAhead(write: TailWrite): void {
+    const { wal, awaitedSyncs } = this.folder.shared;
+    const isDirect = mustSync(this.config) && this.#wal?.isCovering !== true;
+    if (isDirect && wal?.onDirectWrite(write.sizeBytes, awaitedSyncs) === true) this.#wal ??= new WalLink(this, wal);
+    this.#wal?.onWrite(write);
+  }
+
+  onLoggedAhead(endOffset: Offset): void {
+    if (this.failure !== null) return;
+    this.ends.loggedAhead(endOffset);
+    this.#raiseAckable();
+  }
+
+  /** Every swap of the log's files begins with this, and so does every truncation. */
+  endWalEntries(): Promise<void> | null {
+    const link = this.#wal;
+    return link && this.orFail(() => link.endEntries());
+  }
+
+  /** In a turn, before these segments are removed: a replay would take a missing segment for damage. */
+  async endWalEntriesIn(segments: readonly Segment[]): Promise<void> {
+    if (this.#wal?.hasEntriesIn(segments) === true) await this.turns.swap(() => DONE);
+    else if (this.#wal !== null) await this.folder.shared.wal!.saveEndsOf(this.folder.path);
+  }
+
+  async syncSegments(wanted: readonly WalSegment[]): Promise<void> {
+    const segments = this.segments.filter((segment) => wanted.includes(segment));
+    assert(segments.length === wanted.length, "a segment stays in its log while it has live entries");
+    for (const segment of segments) await syncSegment(this.folder.shared, segment);
+    if (this.failure !== null) throw this.failure;
+  }
+
   onWritten(endOffset: Offset): void {
     this.ends.written(endOffset);
     if (this.failure === null) this.folder.shared.backgroundSync.onWritten(this, this.clock);
@@ -231,6 +269,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     assert(this.#inherited === null, "records of an earlier process count as synced only after they are rewritten");
     this.ends.synced(endOffset);
     if (endOffset === this.ends.writtenEnd) this.folder.shared.backgroundSync.remove(this);
+    this.#wal?.onSynced();
     this.#raiseAckable();
   }
 
@@ -239,8 +278,12 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     if (this.ends.raiseAckable({ mustSync: mustSync(this.config) })) this.listener?.onAckable?.();
   }
 
+  get isSyncAwaited(): boolean {
+    return mustSync(this.config) && this.#wal?.isCovering !== true;
+  }
+
   syncIfDue(): void {
-    if (!isSyncLimited(this.config) || this.turns.isCutting) return;
+    if (!isSyncLimited(this.config) || this.turns.isCutting || this.#wal?.isCovering === true) return;
     this.#schedule ??= new SyncSchedule(this.clock, () => this.#sync());
     this.#schedule.look(this.ends.writtenEnd - this.ends.syncedEnd, this.config);
   }
@@ -265,10 +308,20 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     return true;
   }
 
+  /** Like `syncTo`, but the write-ahead log may have the records in place of the segments. */
+  async makeDurable(end: Offset): Promise<boolean> {
+    while (this.ends.durableEnd < end) {
+      if (this.failure !== null || this.isClosed || this.turns.isCutting || this.ends.writtenEnd < end) return false;
+      await (this.#wal?.isCovering === true ? this.#wal.progress() : this.syncWritten());
+    }
+    return true;
+  }
+
   fail(error: unknown): void {
     if (this.failure !== null) return;
     this.failure = error;
     this.folder.shared.backgroundSync.remove(this);
+    this.#wal?.bypass();
     this.#writtenWaiters?.fail(error);
     this.logger.error("storage failed", { folder: this.folder.path, error: String(error) });
     this.listener?.onLogFailure?.(error);
@@ -357,15 +410,26 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     this.isClosed = true;
     this.folder.shared.backgroundSync.remove(this);
     this.#schedule?.stop();
+    this.#wal?.bypass();
     await this.#syncer?.idle();
     await this.#epochSave;
     try {
       if (isDoomed) await this.turns.idle();
       else if (this.failure === null) await this.#saveAll();
+      // A doomed log may outlive a power loss, or be set aside. A failed log's entries wait for its recovery.
+      if (this.#wal !== null && this.failure === null) await this.#leaveWal(this.#wal, { isDoomed });
     } finally {
       if (this.failure === null) this.tail.clear();
       else this.tail.discard();
       await this.folder.closeFiles(this.segments);
+    }
+  }
+
+  async #leaveWal(link: WalLink, { isDoomed }: { isDoomed: boolean }): Promise<void> {
+    try {
+      await this.orFail(() => link.leave());
+    } catch (error) {
+      if (!isDoomed || !isTidemarkError(error)) throw error;
     }
   }
 

@@ -10,8 +10,8 @@ export interface LogEndsAtOpen {
 }
 
 /**
- * Where one log begins and ends, at each level of certainty. Always: syncedEnd ≤ writtenEnd, ackableEnd ≤ writtenEnd,
- * writtenEnd ≤ logEnd, keptStart ≤ logStart ≤ logEnd. PartitionLog says what each of them means.
+ * Where one log begins and ends, at each level of certainty. Always: syncedEnd ≤ durableEnd ≤ writtenEnd ≤ logEnd,
+ * ackableEnd ≤ writtenEnd, keptStart ≤ logStart ≤ logEnd. PartitionLog says what each of them means.
  */
 export class LogEnds {
   #logStart: Offset;
@@ -19,6 +19,7 @@ export class LogEnds {
   #logEnd: Offset;
   #writtenEnd: Offset;
   #syncedEnd: Offset;
+  #durableEnd: Offset;
   #ackableEnd: Offset;
 
   constructor(open: LogEndsAtOpen) {
@@ -27,6 +28,7 @@ export class LogEnds {
     this.#logEnd = open.logEnd;
     this.#writtenEnd = open.logEnd;
     this.#syncedEnd = open.syncedEnd;
+    this.#durableEnd = open.syncedEnd;
     this.#ackableEnd = open.mustSync ? open.syncedEnd : open.logEnd;
     this.#assertOrder();
   }
@@ -51,6 +53,10 @@ export class LogEnds {
     return this.#syncedEnd;
   }
 
+  get durableEnd(): Offset {
+    return this.#durableEnd;
+  }
+
   get ackableEnd(): Offset {
     return this.#ackableEnd;
   }
@@ -69,16 +75,24 @@ export class LogEnds {
   synced(end: Offset): void {
     assert(end <= this.#writtenEnd, "only written records are synced");
     if (end > this.#syncedEnd) this.#syncedEnd = end;
+    if (end > this.#durableEnd) this.#durableEnd = end;
+  }
+
+  /** The write-ahead log has the records from the synced end up to `end`. */
+  loggedAhead(end: Offset): void {
+    assert(end <= this.#writtenEnd, "only written records are in the write-ahead log");
+    if (end > this.#durableEnd) this.#durableEnd = end;
   }
 
   /** The records at and above `end` are about to be truncated. */
   lowerSynced(end: Offset): void {
     if (end < this.#syncedEnd) this.#syncedEnd = end;
+    if (end < this.#durableEnd) this.#durableEnd = end;
   }
 
   /** Raises `ackableEnd` as far as the setting allows; true when it rose. Another setting never lowers it. */
   raiseAckable({ mustSync }: { mustSync: boolean }): boolean {
-    const end = mustSync ? this.#syncedEnd : this.#writtenEnd;
+    const end = mustSync ? this.#durableEnd : this.#writtenEnd;
     if (end <= this.#ackableEnd) return false;
     this.#ackableEnd = end;
     this.#assertOrder();
@@ -115,6 +129,7 @@ export class LogEnds {
     this.#logEnd = end;
     this.#writtenEnd = end;
     this.#syncedEnd = least(this.#syncedEnd);
+    this.#durableEnd = least(this.#durableEnd);
     this.#ackableEnd = least(this.#ackableEnd);
     this.#assertOrder();
   }
@@ -133,6 +148,7 @@ export class LogEnds {
     this.#logStart = logStart;
     this.#keptStart = logStart;
     this.#syncedEnd = logEnd;
+    this.#durableEnd = logEnd;
     this.#ackableEnd = logEnd;
     this.#assertOrder();
   }
@@ -140,7 +156,8 @@ export class LogEnds {
   #assertOrder(): void {
     assert(this.#keptStart <= this.#logStart, "a checkpoint hides no record that the log serves");
     assert(this.#logStart <= this.#logEnd, "the log start offset does not exceed the log end offset");
-    assert(this.#syncedEnd <= this.#writtenEnd, "only written records are synced");
+    assert(this.#syncedEnd <= this.#durableEnd, "synced records are durable");
+    assert(this.#durableEnd <= this.#writtenEnd, "only written records are synced");
     assert(this.#ackableEnd <= this.#writtenEnd, "only written records are acknowledged");
     assert(this.#writtenEnd <= this.#logEnd, "only appended records are written");
   }

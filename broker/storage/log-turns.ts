@@ -8,6 +8,8 @@ export const INTERRUPTED = new Error("the log is being truncated, swapped or clo
 interface TurnLog {
   readonly failure: unknown;
   readonly isClosed?: boolean;
+  /** Resolves when no entry of the write-ahead log can be replayed into the segments. Null: none can. */
+  endWalEntries?(): Promise<void> | null;
 }
 
 /** Work on one log's files that must not overlap (flushes, cuts, retention, swaps), and reads that notice it. */
@@ -104,6 +106,8 @@ export class LogTurns {
     this.#generation++;
     try {
       if (this.#looks > 0) await new Promise<void>((resolve) => (this.#onUnlooked = resolve));
+      const ending = this.#log.endWalEntries?.() ?? null;
+      if (ending !== null) await ending;
       await work();
     } finally {
       this.#generation++;

@@ -180,12 +180,17 @@ export class PartitionLog {
     return this.#ends.writtenEnd;
   }
 
-  /** Everything below is on disk: its `fdatasync` has returned. */
+  /** Everything below is on disk in its segment: its `fdatasync` has returned. */
   get syncedEnd(): Offset {
     return this.#ends.syncedEnd;
   }
 
-  /** Everything below may be acked: `writtenEnd`, or `syncedEnd` with flush.messages=1. Only truncation lowers it. */
+  /** Everything below survives a power loss: it is below `syncedEnd`, or in the write-ahead log. */
+  get durableEnd(): Offset {
+    return this.#ends.durableEnd;
+  }
+
+  /** Everything below may be acked: `writtenEnd`, or `durableEnd` with flush.messages=1. Only truncation lowers it. */
   get ackableEnd(): Offset {
     return this.#ends.ackableEnd;
   }
@@ -514,31 +519,15 @@ export class PartitionLog {
 
   /** Removes the segments that end at or below `end`, which is stored as the log start. Resolves to their count. */
   async removeSegmentsBelow(end: Offset): Promise<number> {
-    return await this.#core.turns.run(() => this.#removeBelow(lowerOffset(end, this.logStart)));
-  }
-
-  async #removeBelow(end: Offset): Promise<number> {
-    const { fileDeleteDelayMs } = this.#core.config;
-    const count = this.#core.segments.findLastIndex((segment) => segment.baseOffset <= end);
-    if (count <= 0 || this.#core.turns.isCutting || this.#core.isClosed) return 0;
-    const leaving = this.#core.segments.slice(0, count);
-    await this.#core.whenWritten(leaving.at(-1)!.endOffset);
-    this.#core.segments = this.#core.segments.slice(count);
-    this.#core.turns.removed();
-    const start = this.#core.segments[0]!.baseOffset;
-    this.damage.keepWithin({ from: start, to: this.logEnd });
     this.#remover ??= new SegmentRemover(this.#core);
-    await this.#remover.remove(leaving, fileDeleteDelayMs);
-    // The epochs may be saved at any moment, and must describe every segment that a crash would leave.
-    if (this.#core.epochs.truncateFromStart(start)) this.#core.persistence.areEpochsDirty = true;
-    await this.#core.persistence.dropSnapshots((at) => at < start);
-    return count;
+    const remover = this.#remover;
+    return await this.#core.turns.run(() => remover.removeBelow(lowerOffset(end, this.logStart)));
   }
 
-  /** Raises `syncedEnd` to the current `writtenEnd`. False if the log fails, closes or is truncated first. */
+  /** Raises `durableEnd` to the current `writtenEnd`. False if the log fails, closes or is truncated first. */
   sync({ delaysCommits = false }: { delaysCommits?: boolean } = {}): Promise<boolean> {
     const core = this.#core;
-    const sync = core.syncTo(this.writtenEnd);
+    const sync = core.makeDurable(this.writtenEnd);
     return delaysCommits ? core.folder.shared.diskWaits.measure(core.clock, sync) : sync;
   }
 

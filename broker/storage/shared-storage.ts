@@ -13,6 +13,7 @@ import { BriefDisk } from "./files/brief-disk.ts";
 import { IndexCache } from "./indexes/index-cache.ts";
 import { OpenFiles } from "./files/open-files.ts";
 import { Quarantine } from "./repair/quarantine.ts";
+import type { WriteAheadLog } from "./wal/write-ahead-log.ts";
 import { BackgroundSync } from "./write/background-sync.ts";
 import { TailBudget } from "./write/tail-budget.ts";
 
@@ -47,6 +48,10 @@ export class SharedStorage {
   readonly backgroundSync = new BackgroundSync();
   /** The writes and fsyncs that commits await. A write in the event loop is not measured: it shows as a pause. */
   readonly diskWaits = new WaitMeter();
+  /** The logs whose acknowledgements wait for an fsync of their segments. */
+  awaitedSyncs = 0;
+  /** Null outside a data directory. */
+  wal: WriteAheadLog | null = null;
   /** Resolves when the broker's checkpoint records no synced end above `end` for this partition directory. */
   lowerSyncedEnd: (folder: string, end: Offset) => Promise<void> = () => DONE;
   /** Whether recovery could restore this directory's topic id from the broker's checkpoint after a power loss. */

@@ -99,6 +99,7 @@ export interface BrokerConfig {
   readonly logCleanerIoBytesPerSecondMax: number;
   readonly logSendfileEnable: boolean;
   readonly logVerifyAllReadsEnable: boolean;
+  readonly logWalEnable: boolean;
   /** −1: no scrub. */
   readonly logScrubIntervalMs: number;
   /** −1: unlimited. */
@@ -235,6 +236,7 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     ...cleanerValues(number),
     logSendfileEnable: boolean("log.sendfile.enable"),
     logVerifyAllReadsEnable: boolean("log.verify.all.reads.enable"),
+    logWalEnable: boolean("log.wal.enable"),
     logUnsyncedAgeMsMax: number("log.unsynced.max.age.ms"),
     logScrubIntervalMs: number("log.scrub.interval.ms"),
     logScrubIoBytesPerSecondMax: number("log.scrub.io.max.bytes.per.second"),

@@ -196,7 +196,7 @@ export class Following {
 
   #isSynced(): boolean {
     const { log, config } = this.partition;
-    return mustSync(config) && log.syncedEnd >= log.ackableEnd;
+    return mustSync(config) && log.durableEnd >= log.ackableEnd;
   }
 
   /** Appends what the leader pushed. After any result but "appended" the follower opens a new channel. */

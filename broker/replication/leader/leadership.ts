@@ -116,14 +116,14 @@ export class Leadership {
 
   #syncOwnLog(end: Offset): Offset {
     const { log } = this;
-    if (log.syncedEnd < end && log.writtenEnd >= end && !this.#isSyncing) {
+    if (log.durableEnd < end && log.writtenEnd >= end && !this.#isSyncing) {
       this.#isSyncing = true;
       void log.sync({ delaysCommits: isSyncForCommit(this.#partition.row, this.#ports.me) }).then((isSynced) => {
         this.#isSyncing = false;
         if (isSynced && !this.#hasEnded) this.onReplicaSynced();
       });
     }
-    return log.syncedEnd;
+    return log.durableEnd;
   }
 
   /** Whether a follower has synced enough to join the ISR (`SyncWaiters.promisedEnd`). If not, it is asked to. */

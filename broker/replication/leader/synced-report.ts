@@ -32,7 +32,7 @@ export class SyncedReport {
       readonly row: PartitionRow;
       readonly config: LogConfig;
       readonly highWatermark: Offset;
-      readonly log: { readonly syncedEnd: Offset };
+      readonly log: { readonly durableEnd: Offset };
     },
   ): void {
     const { row, config, highWatermark, log } = partition;
@@ -43,7 +43,7 @@ export class SyncedReport {
     const mustBeSynced = mustSync(config);
     if (!mustBeSynced && !row.synced) return;
     const isSynced =
-      mustBeSynced && log.syncedEnd >= highWatermark && leadership.isReady && leadership.isEveryFollowerSynced();
+      mustBeSynced && log.durableEnd >= highWatermark && leadership.isReady && leadership.isEveryFollowerSynced();
     const isNews = isSynced ? !row.synced : row.synced && !mustBeSynced;
     if (!isNews || this.#reported === isSynced) return;
     this.#reported = isSynced;

@@ -499,9 +499,9 @@ export class LinkToLeader {
     const channel = this.#channels.get(handle);
     if (channel?.state !== "aligned" || !channel.following.isCopying) return;
     const { log, row } = channel.following.partition;
-    if (log.syncedEnd < end && !(await log.sync({ delaysCommits: isSyncForCommit(row, this.#host.me) }))) return;
+    if (log.durableEnd < end && !(await log.sync({ delaysCommits: isSyncForCommit(row, this.#host.me) }))) return;
     if (this.#channels.get(handle) !== channel || channel.state !== "aligned") return;
-    this.#write(encodeSync({ kind: "synced", handle, end: log.syncedEnd }));
+    this.#write(encodeSync({ kind: "synced", handle, end: log.durableEnd }));
   }
 
   #onEnded(handle: number): void {

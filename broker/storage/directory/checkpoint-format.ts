@@ -4,6 +4,7 @@ import type { Offset, TopicId } from "#base/ids.ts";
 import { type Check, list, nullable, object, optional, text, whole } from "#base/shape.ts";
 import { type DirectoryState, directoryStateShape } from "./directory-record.ts";
 import { type Mark, MARKS } from "./kafka-checkpoint.ts";
+import { type StoredWal, storedWalShape } from "./stored-wal.ts";
 
 /*
  * The two checksummed files at the top of a data directory (docs/adr/0008). Each line is its CRC-32C in eight
@@ -53,6 +54,7 @@ interface Header {
    */
   readonly syncedEnds?: FolderOffsets;
   readonly missingEnds?: FolderOffsets;
+  readonly wal?: StoredWal;
 }
 
 export interface CheckpointsFile {
@@ -80,6 +82,7 @@ const header = {
   state: directoryStateShape,
   syncedEnds: optional(list(folderOffset)),
   missingEnds: optional(list(folderOffset)),
+  wal: optional(storedWalShape),
 };
 const checkpointsHeader = object({ ...header, bodyCrc: whole(0) });
 const checksumsHeader = object({

@@ -14,6 +14,7 @@ import {
 import { CANARY_NAME, type Judgement } from "./decide/judgement.ts";
 import type { DirectoryState } from "./directory-record.ts";
 import { encodeKafkaCheckpoint, KAFKA_CHECKPOINT_NAMES, type Mark, MARKS } from "./kafka-checkpoint.ts";
+import { headerWithWal, type WalCheckpoint } from "./stored-wal.ts";
 
 const isSame = (one: PartitionCheckpoint, other: PartitionCheckpoint): boolean =>
   one.recoveryPoint === other.recoveryPoint &&
@@ -30,9 +31,11 @@ const isSame = (one: PartitionCheckpoint, other: PartitionCheckpoint): boolean =
  * Writes the checkpoints of all partitions of a broker, and the state of its data directory. Nothing is written unless
  * something has changed, and of Kafka's files only those whose offsets have.
  */
-export class Checkpoints {
+export class Checkpoints implements WalCheckpoint {
   /** While this is true, a save writes nothing. */
   isHeld = false;
+  walFiles: WalCheckpoint["walFiles"];
+  savedGeneration: number;
   readonly #disk: Disk;
   readonly #known: Map<string, PartitionCheckpoint>;
   /** Of Kafka's files that are up to date; null for one that need not exist. */
@@ -47,12 +50,19 @@ export class Checkpoints {
   #isChanged = true;
   #hasCanary = false;
 
-  constructor(disk: Disk, found: Pick<Judgement, "checkpoints" | "crcs" | "generation">, state: DirectoryState) {
+  constructor(
+    disk: Disk,
+    found: Pick<Judgement, "checkpoints" | "crcs" | "generation" | "wal">,
+    state: DirectoryState,
+  ) {
     this.#disk = disk;
     this.#known = found.checkpoints;
     this.#crcs = new Map(found.crcs);
     this.#generation = found.generation;
+    this.savedGeneration = found.generation;
     this.#state = state;
+    const files = found.wal?.files ?? null;
+    this.walFiles = () => files;
   }
 
   get state(): DirectoryState {
@@ -107,6 +117,15 @@ export class Checkpoints {
     return this.#saves.run();
   }
 
+  noteWalChange(): void {
+    this.#isChanged = true;
+  }
+
+  saveWal(): Promise<void> {
+    this.noteWalChange();
+    return this.save();
+  }
+
   /** Resolves when nothing is being written. */
   idle(): Promise<void> {
     return this.#saves.idle();
@@ -118,7 +137,8 @@ export class Checkpoints {
     const disk = this.#disk;
     try {
       // Encoded in one step, so that the files agree with each other.
-      const head = { generation: ++this.#generation, state: this.#state, ...this.#headerOffsets() };
+      const directory = headerWithWal(this.#state, this.walFiles());
+      const head = { generation: ++this.#generation, ...directory, ...this.#headerOffsets() };
       const checkpoints = encodeCheckpoints(head, this.#known);
       const outdated = this.#encodeOutdated();
       const checksums = encodeChecksums({ ...head, ...this.#summary() });
@@ -129,6 +149,7 @@ export class Checkpoints {
       await swapFile(disk, CHECKSUMS_NAME, checksums);
       await disk.syncFolder("");
       if (!this.#hasCanary) await this.#writeCanary();
+      this.savedGeneration = head.generation;
       this.#isSaved = true;
       for (const [folder, first] of this.#unsavedIds) if (first <= head.generation) this.#unsavedIds.delete(folder);
     } catch (error) {

@@ -15,6 +15,7 @@ import { CoalescedTask } from "#base/coalesced-task.ts";
 import { type Disk, replaceFile, undisturbed } from "#ports/disk.ts";
 import type { HostIdentity } from "#ports/host-identity.ts";
 import { CLOSED_LOGS_NAME, ClosedLogs, type SummarizedLog } from "../recovery/closed-logs.ts";
+import { walFileIdOf } from "../wal/commit-format.ts";
 import type { PartitionCheckpoint } from "./checkpoint-format.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { CLEAN_STOP_NAME, judgeDirectory, type Judgement } from "./decide/judgement.ts";
@@ -35,6 +36,7 @@ import { DAMAGE_NAME, METADATA_NAME } from "../files/file-names.ts";
 import { overwriteFile } from "../files/overwrite.ts";
 import type { LogSummary } from "../recovery/log-summary.ts";
 import { decodePartitionMetadata, encodePartitionMetadata, hasSyncedId } from "../files/partition-metadata.ts";
+import type { StoredWal, WalCheckpoint } from "./stored-wal.ts";
 
 const IO_ERROR_NAME = "io-error";
 const STRAY_SUFFIX = ".stray";
@@ -71,6 +73,15 @@ function besideName(folder: string, suffix: string): string {
   return folder.slice(0, Math.min(dash, NAME_BYTES_MAX - rest.length)) + rest;
 }
 
+/** What a starting broker finds of its write-ahead log. */
+export interface FoundWal {
+  readonly checkpoint: WalCheckpoint;
+  readonly stored: StoredWal | null;
+  /** Of the files that exist, listed or not. */
+  readonly fileIds: readonly string[];
+  newFileId(): string;
+}
+
 export interface DataFolderOptions {
   readonly disk: Disk;
   readonly random: Random;
@@ -97,6 +108,7 @@ export class DataFolder {
   readonly hasLostCheckpoints: boolean;
   /** See Judgement. */
   readonly hasOlderVersionRun: boolean;
+  readonly wal: FoundWal;
   readonly #disk: Disk;
   readonly #logger: Logger;
   readonly #checkpoints: Checkpoints;
@@ -124,7 +136,7 @@ export class DataFolder {
     const notOpenedText = textOf((await readOrDamaged(disk, NOT_OPENED_NAME)) ?? new Uint8Array());
     const plan = planDirectoryStart(found, { owner, names, notOpenedText, host: host && hostOf(host) });
     for (const problem of found.problems) logger.warn(DAMAGED_FILE, { ...problem });
-    const folder = new DataFolder({ disk, logger }, found, { state: plan.state, names: new Set(names) });
+    const folder = new DataFolder({ disk, logger, random }, found, { state: plan.state, names: new Set(names) });
     for (const name of plan.obsolete) await folder.#removeDoomed(name);
     folder.#noteLost(plan.missing);
     // A directory that names no owner gets one at once. Otherwise nothing is written until its logs are recovered.
@@ -133,7 +145,7 @@ export class DataFolder {
   }
 
   private constructor(
-    { disk, logger }: { disk: Disk; logger: Logger },
+    { disk, logger, random }: { disk: Disk; logger: Logger; random: Random },
     found: Judgement,
     { state, names }: { state: DirectoryState; names: ReadonlySet<string> },
   ) {
@@ -148,6 +160,8 @@ export class DataFolder {
     this.#hasIoErrorMark = names.has(IO_ERROR_NAME);
     this.#isIoErrorMarkThere = this.#hasIoErrorMark;
     this.#checkpoints = new Checkpoints(disk, found, state);
+    const fileIds = [...names].flatMap((name) => walFileIdOf(name) ?? []);
+    this.wal = { checkpoint: this.#checkpoints, stored: found.wal, fileIds, newFileId: () => random.id() };
     if (this.hasLostCheckpoints) this.#checkpoints.invalidate();
     // A crash during recovery must not turn lost checkpoints into partitions that never had one.
     this.#checkpoints.isHeld = this.hasLostCheckpoints;

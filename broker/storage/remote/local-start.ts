@@ -150,6 +150,7 @@ async function apply(log: LogCore, tiers: Tiers): Promise<void> {
   assert(tiers.copyStart <= Math.max(log.copyStart, persistence.recoveryPoint), "only flushed records are dropped");
   const count = log.segments.findLastIndex(({ baseOffset }) => baseOffset <= tiers.copyStart);
   if (count > 0) {
+    await log.endWalEntriesIn(log.segments.slice(0, count));
     const first = log.segments[count]!;
     if (first.baseOffset === tiers.copyStart) await keepSnapshotAt(log, first.baseOffset);
     // Without `remote-state`, only the name of this file would show where the log ends.

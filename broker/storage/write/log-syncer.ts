@@ -1,6 +1,5 @@
 import type { Clock } from "#base/clock.ts";
 import type { Offset } from "#base/ids.ts";
-import { type LogConfig, mustSync } from "../log-config.ts";
 import type { LogFolder } from "../log-folder.ts";
 import type { LogTurns } from "../log-turns.ts";
 import type { Segment } from "../segment.ts";
@@ -17,7 +16,8 @@ export async function syncSegment(shared: SharedStorage, segment: Segment): Prom
 
 export interface SyncedLog extends UnsyncedLog {
   readonly clock: Clock;
-  readonly config: LogConfig;
+  /** Whether acknowledgements wait for the next sync. */
+  readonly isSyncAwaited: boolean;
   readonly folder: LogFolder;
   /** The segments as they are now, oldest first. */
   readonly segments: readonly Segment[];
@@ -66,9 +66,9 @@ export class LogSyncer {
     try {
       while (this.#isAskedAgain) {
         this.#isAskedAgain = false;
-        const { clock, config, folder } = this.#log;
+        const { isSyncAwaited } = this.#log;
         const sync = this.#syncOnce();
-        await (mustSync(config) ? folder.shared.diskWaits.measure(clock, sync) : sync);
+        await (isSyncAwaited ? this.#awaited(sync) : sync);
         if (this.#isAskedAgain) this.#wake();
       }
     } catch (error) {
@@ -77,6 +77,16 @@ export class LogSyncer {
     }
     this.#isRunning = false;
     this.#wake();
+  }
+
+  async #awaited(sync: Promise<void>): Promise<void> {
+    const { shared } = this.#log.folder;
+    shared.awaitedSyncs++;
+    try {
+      await shared.diskWaits.measure(this.#log.clock, sync);
+    } finally {
+      shared.awaitedSyncs--;
+    }
   }
 
   #wake(): void {

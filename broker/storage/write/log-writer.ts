@@ -25,6 +25,8 @@ export interface WrittenLog {
   readonly clock: Clock;
   readonly config: { readonly segmentBytes: number };
   readonly persistence: { readonly mustCopyEpochs: boolean; copyEpochs(): Promise<void> };
+  /** The page cache has this write. Its chunks are valid only during the call, which precedes `onWritten`. */
+  logAhead(write: TailWrite): void;
   /** Everything below `endOffset` is in the page cache. */
   onWritten(endOffset: Offset): void;
   fail(error: unknown): void;
@@ -105,6 +107,7 @@ export class LogWriter {
   }
 
   #wrote(write: TailWrite, file: DiskFile | null): void {
+    this.#log.logAhead(write);
     this.#log.tail.wrote(write);
     const { segment, position, sizeBytes } = write;
     segment.writtenBytes = position + sizeBytes;

@@ -10,6 +10,14 @@ export const storageKeys: ConfigKeyDrafts = {
     update: "clusterWide",
     doc: "Target for the age of unsynced records. A broker syncs up to 500 logs per second to meet it. -1: no limit.",
   },
+  "log.wal.enable": {
+    type: "boolean",
+    defaultValue: "true",
+    update: "clusterWide",
+    doc:
+      "Whether a broker may sync the partitions of topics with flush.messages=1 through one write-ahead log. If " +
+      "false, it syncs each partition separately. An existing write-ahead log is still replayed.",
+  },
   "log.min.free.bytes": {
     type: "long",
     defaultValue: "-1",

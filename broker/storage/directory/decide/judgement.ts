@@ -15,6 +15,7 @@ import {
 import { type DirectoryState, lastIncarnationOf, type Owner } from "../directory-record.ts";
 import { decodeKafkaCheckpoint, KAFKA_CHECKPOINT_NAMES, type Mark, MARKS } from "../kafka-checkpoint.ts";
 import { decodeMetaProperties, META_NAME, type MetaProperties } from "../meta-properties.ts";
+import type { StoredWal } from "../stored-wal.ts";
 
 export const CLEAN_STOP_NAME = "clean-stop";
 /**
@@ -43,6 +44,8 @@ export interface Judgement {
   /** The newest stored state; null if there is none. It is outdated if `hasOlderVersionRun`. */
   readonly state: DirectoryState | null;
   readonly generation: number;
+  /** Null if there is no write-ahead log, or if an older version has run since. */
+  readonly wal: StoredWal | null;
   /** The last process was of a version without checksummed checkpoints, or the directory is new. */
   readonly hasOlderVersionRun: boolean;
   /** The checksums of Kafka's files that are as the newest checkpoint wrote them. */
@@ -84,11 +87,13 @@ export function judgeDirectory(files: DirectoryFiles): Judgement {
   const isMetaRight = "owner" in meta && meta.owner.storageId === owner?.storageId;
   if (meta.kind === "damaged" || (state !== null && !isMetaRight)) problems.push(problemOf(files, META_NAME));
   if (files.has(CLEAN_STOP_NAME) && !isClean) problems.push(problemOf(files, CLEAN_STOP_NAME));
+  const wal = hasOlderVersionRun ? null : (header?.wal ?? null);
   return {
     ...found,
+    wal,
     owner,
     meta: meta.kind === "verified" && meta.owner.clusterId !== owner?.clusterId ? "unverified" : meta.kind,
-    state,
+    state: state !== null && wal !== null ? { ...state, unreported: wal.unreported } : state,
     generation: header?.generation ?? 0,
     hasOlderVersionRun,
     crcs: new Map(isCurrent ? confirmed.map((mark) => [mark, crcOf(files, mark)]) : []),

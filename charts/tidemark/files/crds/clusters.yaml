@@ -2660,6 +2660,17 @@ spec:
                         - "False"
                         - "TRUE"
                         - "FALSE"
+                    log.wal.enable:
+                      x-kubernetes-preserve-unknown-fields: true
+                      enum:
+                        - true
+                        - false
+                        - "true"
+                        - "false"
+                        - "True"
+                        - "False"
+                        - "TRUE"
+                        - "FALSE"
                     max.connection.creation.rate:
                       x-kubernetes-int-or-string: true
                       maxLength: 20

@@ -1,0 +1,34 @@
+const RING_BYTES_MAX = 128 * 1024 * 1024;
+const COMMIT_BYTES_MAX = 1024 * 1024;
+const ENTRY_BYTES_MAX = 64 * 1024;
+const HELD_BYTES_MAX = 4 * 1024 * 1024;
+const BUSY_LOGS_MIN = 4;
+const BUSY_WRITES_MIN = 100;
+const LAP_MS_MAX = 600_000;
+
+/** When a broker uses a write-ahead log, and how much it may use (docs/adr/0090). */
+export interface WalLimits {
+  /** A multiple of the block size. It also bounds the time of a replay. */
+  readonly ringBytesMax: number;
+  /** A multiple of the block size, and at most an eighth of the ring. The ring has two buffers of this size. */
+  readonly commitBytesMax: number;
+  /** A larger write is synced in its segment: writing it twice would cost more than its own fsync. */
+  readonly entryBytesMax: number;
+  /** Copies of writes that wait in memory for their log's fsync, for all logs together. */
+  readonly heldBytesMax: number;
+  /** A ring is created after `busyWritesMin` small writes in a second, each while so many logs wait for an fsync. */
+  readonly busyLogsMin: number;
+  readonly busyWritesMin: number;
+  /** A ring that was not overwritten completely in this time is deleted, so that deleted records do not stay in it. */
+  readonly lapMsMax: number;
+}
+
+export const WAL_LIMITS: WalLimits = {
+  ringBytesMax: RING_BYTES_MAX,
+  commitBytesMax: COMMIT_BYTES_MAX,
+  entryBytesMax: ENTRY_BYTES_MAX,
+  heldBytesMax: HELD_BYTES_MAX,
+  busyLogsMin: BUSY_LOGS_MIN,
+  busyWritesMin: BUSY_WRITES_MIN,
+  lapMsMax: LAP_MS_MAX,
+};

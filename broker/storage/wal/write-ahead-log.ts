@@ -1,0 +1,257 @@
+import { type Clock, every, type Timer } from "#base/clock.ts";
+import { isTidemarkError } from "#base/errors.ts";
+import type { PartitionIndex } from "#base/ids.ts";
+import type { WaitMeter } from "#base/wait-meter.ts";
+import { unlessFull } from "../files/unless-full.ts";
+import { BLOCK_BYTES } from "./commit-format.ts";
+import { PASS_START_FILL, syncMembers } from "./reclaim.ts";
+import { createRingFile, Ring } from "./ring.ts";
+import { type MemberLog, RingMember } from "./ring-member.ts";
+import { removeWalFile } from "./wal-disk.ts";
+import type { WalLimits } from "./wal-limits.ts";
+import type { LinkedLog, LinkHost } from "./wal-link.ts";
+import type { WalFile } from "./wal-listing.ts";
+import { type RecoveryHost, WalRecovery } from "./wal-recovery.ts";
+
+/** A ring takes at most this part of its volume. */
+const VOLUME_SHARE_MAX = 1 / 16;
+const COMMITS_PER_RING_MIN = 8;
+const BUSY_WINDOW_MS = 1000;
+const CHECK_MS = 1000;
+
+export interface WalHost extends RecoveryHost {
+  readonly clock: Clock;
+  readonly diskWaits: WaitMeter;
+  readonly limits: WalLimits;
+}
+
+export interface WalOptions {
+  /** `log.wal.enable`. */
+  isEnabled(): boolean;
+  onCommitted?(commit: { sizeBytes: number; durationMs: number }): void;
+  /** An invariant was violated. */
+  onBug(error: unknown): void;
+}
+
+/**
+ * Makes the small writes of many synced logs durable with one fsync (docs/adr/0090). It creates a ring when those logs
+ * are busy, keeps room in it, and deletes it when it is no longer needed. Without a ring, logs sync their segments.
+ */
+export class WriteAheadLog implements LinkHost {
+  readonly limits: WalLimits;
+  readonly recovery: WalRecovery;
+  /** See WalLimits.heldBytesMax. */
+  heldBytes = 0;
+  readonly #host: WalHost;
+  /** Null unless the broker is running. */
+  #options: WalOptions | null = null;
+  #ring: Ring | null = null;
+  readonly #members = new Set<RingMember>();
+  #nextMemberId = 1;
+  /** The life of one ring, from its creation to its deletion; null between two. Never rejects. */
+  #life: Promise<void> | null = null;
+  #busy = { sinceMs: 0, writes: 0 };
+  /** After a failure, no ring is created for a while. */
+  #restUntilMs = Number.NEGATIVE_INFINITY;
+  #space = { isShort: false, spareBytes: Number.POSITIVE_INFINITY };
+
+  constructor(host: WalHost) {
+    this.#host = host;
+    this.limits = host.limits;
+    this.recovery = new WalRecovery(host);
+  }
+
+  /** Null without a ring. */
+  get usage(): { sizeBytes: number; fill: number; logCount: number } | null {
+    const ring = this.#ring;
+    return ring && { sizeBytes: ring.listed.sizeBytes, fill: ring.fill, logCount: ring.listed.members.size };
+  }
+
+  start(options: WalOptions): void {
+    this.#options = options;
+  }
+
+  /** The logs have closed. Only those that have failed keep live entries. */
+  async close(): Promise<void> {
+    this.#options = null;
+    this.#stopRing();
+    await this.#life;
+  }
+
+  /** `spareBytes` can be used before producers are throttled. */
+  onSpaceChecked(space: { isShort: boolean; spareBytes: number }): void {
+    this.#space = space;
+  }
+
+  /**
+   * Called for each write of a synced log that does not use the ring. True if the log should from now on.
+   * @param awaitedSyncs  the logs that wait for an fsync to acknowledge.
+   */
+  onDirectWrite(sizeBytes: number, awaitedSyncs: number): boolean {
+    const { entryBytesMax, busyLogsMin, busyWritesMin } = this.limits;
+    if (sizeBytes > entryBytesMax) return false;
+    if (this.#life !== null || awaitedSyncs < busyLogsMin) return this.#ring?.isStopped === false;
+    const nowMs = this.#host.clock.monotonic();
+    if (nowMs - this.#busy.sinceMs > BUSY_WINDOW_MS) this.#busy = { sinceMs: nowMs, writes: 0 };
+    if (++this.#busy.writes >= busyWritesMin && nowMs >= this.#restUntilMs && this.#isAllowed) {
+      this.#life = this.#live().finally(() => (this.#life = null));
+    }
+    return false;
+  }
+
+  get #isAllowed(): boolean {
+    return this.#options?.isEnabled() === true && !this.#space.isShort;
+  }
+
+  join({ path: folder, topicId }: LinkedLog["folder"], log: MemberLog): RingMember | null {
+    const ring = this.#ring;
+    if (ring === null || ring.isStopped) return null;
+    const partition = Number(folder.slice(folder.lastIndexOf("-") + 1)) as PartitionIndex;
+    const member = new RingMember(ring, { id: this.#nextMemberId++, folder, topicId, partition }, log);
+    ring.listed.members.set(member.id, member.listed);
+    this.#members.add(member);
+    this.#host.listing.save().then(
+      () => member.state === "joining" && (member.state = "writing"),
+      (error: unknown) => this.#onFailure(error),
+    );
+    return member;
+  }
+
+  end(member: RingMember): void {
+    member.state = "ending";
+    this.#members.delete(member);
+    this.#host.listing.end(member.ring.listed, member.listed);
+    member.onEnded?.();
+  }
+
+  async saveEndsOf(folder: string): Promise<void> {
+    const { listing } = this.#host;
+    if (await unlessFull(listing.saveEndsOf(folder))) return;
+    // A full disk must still admit truncation and deletion. The ring's space makes room for the checkpoint.
+    this.#stopRing();
+    await this.#life;
+    await listing.saveEndsOf(folder);
+  }
+
+  /** Whether `releaseLog` has anything to do. */
+  mayHaveEntries(folder: string): boolean {
+    return this.#host.listing.mayHaveEntries(folder);
+  }
+
+  /** Before the directory of a log that is not open is recovered, set aside or removed. See WalRecovery.replayLog. */
+  async releaseLog(folder: string, options: { mayGiveUp: boolean }): Promise<void> {
+    await this.recovery.replayLog(folder, options);
+    await this.saveEndsOf(folder);
+  }
+
+  async #live(): Promise<void> {
+    const ring = await this.#createRing().catch((error: unknown) => this.#onFailure(error));
+    if (ring === undefined) return;
+    const timer = this.#watch(ring);
+    try {
+      while (!ring.isStopped) await (ring.fill < PASS_START_FILL ? ring.nextCommit() : this.#reclaim(ring));
+    } catch (error) {
+      this.#onFailure(error);
+    }
+    timer.cancel();
+    await this.#deleteRing(ring).catch((error: unknown) => this.#onFailure(error));
+  }
+
+  async #createRing(): Promise<Ring | undefined> {
+    const { disk, clock, diskWaits, listing, logger } = this.#host;
+    const { ringBytesMax, commitBytesMax, lapMsMax } = this.limits;
+    // Elastic file systems report a size of 0.
+    const volumeBytes = (await disk.space?.())?.sizeBytes || Number.POSITIVE_INFINITY;
+    const roomBytes = Math.min(ringBytesMax, volumeBytes * VOLUME_SHARE_MAX, this.#space.spareBytes / 4);
+    const sizeBytes = Math.floor(roomBytes / BLOCK_BYTES) * BLOCK_BYTES;
+    if (sizeBytes < COMMITS_PER_RING_MIN * commitBytesMax) {
+      this.#restUntilMs = clock.monotonic() + lapMsMax;
+      logger.warn("too little free disk space for a write-ahead log; syncing each partition separately");
+      return undefined;
+    }
+    const id = this.#host.newFileId();
+    const listed: WalFile = { id, sizeBytes, firstSequence: 1, lastSequence: 0, members: new Map() };
+    const file = await createRingFile(disk, listed, () => this.#options === null).catch(async (error: unknown) => {
+      await removeWalFile(disk, id);
+      throw error;
+    });
+    const host = {
+      clock,
+      diskWaits,
+      listing,
+      onCommitted: (commit: { sizeBytes: number; durationMs: number }) => this.#options?.onCommitted?.(commit),
+      onFailure: (error: unknown) => this.#onFailure(error),
+    };
+    const ring = new Ring(host, { listed, file, commitBytesMax });
+    listing.files.add(listed);
+    this.recovery.inUse = listed;
+    this.#ring = ring;
+    if (this.#options === null) ring.stop();
+    else logger.info("created a write-ahead log for the synced partitions", { sizeBytes });
+    return ring;
+  }
+
+  /** Stops the ring once it is disabled, takes space that is short, or is hardly used. */
+  #watch(ring: Ring): Timer {
+    const { clock } = this.#host;
+    let lap = { startMs: clock.monotonic(), startBytes: 0 };
+    return every(clock, CHECK_MS, () => {
+      const [nowMs, { bytes }] = [clock.monotonic(), ring.head];
+      if (bytes - lap.startBytes >= ring.listed.sizeBytes) lap = { startMs: nowMs, startBytes: bytes };
+      if (!this.#isAllowed || nowMs - lap.startMs >= this.limits.lapMsMax) this.#stopRing();
+    });
+  }
+
+  /** Syncs the segments, stores that in the checkpoint, and only then reuses their space. */
+  async #reclaim(ring: Ring): Promise<void> {
+    const place = ring.head;
+    await this.#syncOrEvacuate(ring);
+    ring.listed.firstSequence = place.sequence;
+    await this.#host.listing.save();
+    ring.reuseBefore(place);
+    for (const member of this.#members) member.forgetBefore(place.sequence);
+  }
+
+  async #syncOrEvacuate(ring: Ring): Promise<void> {
+    const failed = await syncMembers(this.#host.clock, ring, [...this.#members]);
+    // The recovery of a failed log has ended its entries.
+    for (const member of this.#members) if (!member.isListed) this.#members.delete(member);
+    await this.recovery.evacuate(
+      ring.listed,
+      failed.map(({ listed }) => listed),
+    );
+  }
+
+  #stopRing(): void {
+    this.#ring?.stop();
+    for (const { log } of this.#members) log.onRingStopped();
+  }
+
+  /** If the entries of a failed log cannot be moved, the file stays listed until that log is recovered. */
+  async #deleteRing(ring: Ring): Promise<void> {
+    try {
+      await ring.close();
+    } finally {
+      try {
+        await this.#syncOrEvacuate(ring);
+      } finally {
+        for (const member of this.#members) if (!member.log.hasFailed) this.end(member);
+        this.#members.clear();
+        this.#ring = null;
+        this.recovery.inUse = null;
+      }
+    }
+    await this.recovery.removeUnused();
+    this.#host.logger.info("deleted the write-ahead log");
+  }
+
+  #onFailure(error: unknown): undefined {
+    const { clock, logger } = this.#host;
+    this.#restUntilMs = clock.monotonic() + this.limits.lapMsMax;
+    this.#stopRing();
+    if (isTidemarkError(error)) {
+      logger.warn("write-ahead log failed; syncing each partition separately", { why: error.message });
+    } else this.#options?.onBug(error);
+    return undefined;
+  }
+}
