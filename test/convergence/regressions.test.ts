@@ -308,6 +308,18 @@ test.each<[string, Partial<Setup>, Event[]]>([
     { hasAutoscaler: true },
     [mistypeClass, { kind: "storage", storage: { size: "3Gi", replaceOutdatedVolumes: false } }, loseDisk(0)],
   ],
+  [
+    "an eviction while a healed broker waits for a node",
+    { brokersPerNode: 2, terminationSeconds: 2 },
+    [
+      { kind: "storage", storage: { size: "1Mi", replaceOutdatedVolumes: true } },
+      loseDisk(1, "annotate"),
+      wait(3.5),
+      { kind: "retire", brokers: [0], isMistyped: true },
+      wait(5.5),
+      { kind: "evict", broker: 3 },
+    ],
+  ],
 ])("the operator converges after %s", async (_, setup, events) => {
   const run = new Run({ setup: { storageClass: "local", nodes: 2, ...setup }, events });
   expect(await run.execute()).toBeNull();

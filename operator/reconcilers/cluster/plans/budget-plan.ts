@@ -17,6 +17,8 @@ export interface BudgetInput {
   readonly retirementBudget: KubernetesObject | null;
   /** The brokers that have, or may have, a local volume on a retired node. */
   readonly retiringBrokers: readonly number[];
+  /** See `brokersAwaitingNodes`. */
+  readonly awaitingNodes: ReadonlySet<number>;
   /** Replicas of the StatefulSet. */
   readonly brokers: number;
   readonly pods: readonly BrokerPod[];
@@ -53,10 +55,14 @@ const isStuck = (pod: BrokerPod, nowMs: number): boolean =>
 const statusOf = (present: KubernetesObject | null): Partial<Json<V1PodDisruptionBudgetStatus>> =>
   present?.["status"] ?? {};
 
+/** A vacated broker that waits for a node would take the place of an evicted pod, which then could not return. */
+const omittedBrokers = ({ status, awaitingNodes }: BudgetInput): number[] =>
+  vacatedBrokers(status).filter((id) => !awaitingNodes.has(id));
+
 /** Plans the brokers' PodDisruptionBudget. docs/adr/0037 explains why each transition is safe. */
 export function planBudget(all: BudgetInput): BudgetPlan {
   const { present, sharing } = all;
-  const vacatedIds = vacatedBrokers(all.status).filter((id) => id < all.brokers);
+  const vacatedIds = omittedBrokers(all).filter((id) => id < all.brokers);
   const vacated = all.pods.filter(({ broker }) => vacatedIds.includes(broker)).map(({ name }) => name);
   const input = { ...all, pods: all.pods.filter(({ name }) => !vacated.includes(name)) };
   const before = present === null ? null : budgetIn(present);
@@ -141,7 +147,7 @@ function exemptPods(input: BudgetInput): string[] {
   const unavailable = new Set(Array.from({ length: input.brokers }, (_, id) => id));
   for (const { broker } of availablePods(input)) unavailable.delete(broker);
   for (const { id, isShuttingDown } of status.brokers) if (isShuttingDown && id < input.brokers) unavailable.add(id);
-  for (const id of vacatedBrokers(status)) unavailable.delete(id);
+  for (const id of omittedBrokers(input)) unavailable.delete(id);
   for (const { id } of demoted) unavailable.add(id);
   const leaving = evictableOnSharedNode(sharing, unavailable) ?? evictableDemoted(demoted, unavailable);
   // An offline partition's last records may be in a pod that is not ready. Unscheduled pods need no exemption.

@@ -297,6 +297,7 @@ function budgetOf(observed: ClusterObserved, { roll, newAddresses, deletedClaims
     sharing,
     isRestarting,
     newAddresses,
+    awaitingNodes: brokersAwaitingNodes(observed),
     nowMs,
     ...retirement,
   });
