@@ -20,15 +20,17 @@ export const needsLeaderEpoch = ({ before, after }: { before: PartitionRow; afte
 
 /** @param draft  has the epochs of the committed row, and differs from that row. */
 export function withNextEpochs(draft: PartitionRow, options: { startsLeaderEpoch: boolean }): PartitionRow {
-  const row = options.startsLeaderEpoch ? inNextLeaderEpoch(draft) : draft;
-  const epoch = partitionEpoch(row.partitionEpoch + 1);
-  return compactRow({ ...row, partitionEpoch: epoch, ...(hasSurplus(row) && { surplusEpoch: epoch }) });
+  const row = compactRow({
+    ...draft,
+    leaderEpoch: options.startsLeaderEpoch ? nextLeaderEpoch(draft) : draft.leaderEpoch,
+    partitionEpoch: partitionEpoch(draft.partitionEpoch + 1),
+  });
+  return withoutOutdatedDeletion(hasSurplus(row) ? { ...row, surplusEpoch: row.partitionEpoch } : row);
 }
 
-function inNextLeaderEpoch(draft: PartitionRow): PartitionRow {
-  const row = { ...draft, leaderEpoch: nextLeaderEpoch(draft) };
+/** `missedDeletion` is an instruction to the leader of one epoch. */
+function withoutOutdatedDeletion(row: PartitionRow): PartitionRow {
   if (row.missedDeletion === undefined || row.missedDeletion.leaderEpoch === row.leaderEpoch) return row;
-  // It was an instruction to the leader of the old epoch.
   const { missedDeletion: _, ...rest } = row;
   return rest;
 }

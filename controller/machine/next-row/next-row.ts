@@ -20,7 +20,8 @@ import { withWaits } from "./waits.ts";
 export function nextRow(state: State, row: PartitionRow, intent: Intent): PartitionRow {
   const { leaderEpoch, partitionEpoch } = row;
   const leader = intent.deposesLeader === true ? NO_BROKER : row.leader;
-  let draft: PartitionRow = { ...(intent.draft ?? row), leader, leaderEpoch, partitionEpoch };
+  const isAsStored = intent.draft === undefined && leader === row.leader;
+  let draft: PartitionRow = isAsStored ? row : { ...(intent.draft ?? row), leader, leaderEpoch, partitionEpoch };
 
   // 1. Membership: the ISR, and the ELR that follows from it.
   if (intent.membership !== undefined) draft = { ...draft, ...settleMembership(draft, intent.membership) };
