@@ -476,13 +476,13 @@ class NodeFile implements DiskFile, GrowingFile {
     });
   }
 
-  async sync(): Promise<void> {
+  async sync(options?: { isUrgent: boolean }): Promise<void> {
     if (this.#changes !== null) await this.#changes;
     // Set before the sync: a write during the sync may not be covered by it, and sets the flag again.
     this.isUnsynced = false;
     const { groupSync } = this.#blocking;
     if (groupSync !== null && (await groupSync.sync(this.#descriptor, this.#path))) return;
-    await failing(this.#path, this.#slowWrites.watchSync(syncing(this.#descriptor)));
+    await failing(this.#path, this.#slowWrites.watchSync(syncing(this.#descriptor, options)));
   }
 
   truncate(sizeBytes: number): Promise<void> {

@@ -22,7 +22,8 @@ export function sizeThreadPool(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return env;
 }
 
-export const syncing = (descriptor: number): Promise<void> => syncs.pass(() => datasync(descriptor));
+export const syncing = (descriptor: number, options?: { isUrgent: boolean }): Promise<void> =>
+  options?.isUrgent === true ? datasync(descriptor) : syncs.pass(() => datasync(descriptor));
 
 /** Removes a file or directory, if it exists. `rm` alone would queue all files of a directory at once. */
 export async function removing(path: string): Promise<void> {

@@ -62,8 +62,9 @@ export interface DiskFile {
   releaseSpace?(): void;
   /**
    * `fdatasync`. After a failure the kernel may have dropped the bytes, so a successful retry proves nothing.
+   * `isUrgent`: it does not queue behind other files' syncs. A process has one such sync in flight at most.
    */
-  sync(): Promise<void>;
+  sync(options?: { isUrgent: boolean }): Promise<void>;
   truncate(sizeBytes: number): Promise<void>;
   /** When the file was written last, milliseconds since 1970. */
   modifiedMs(): Promise<number>;

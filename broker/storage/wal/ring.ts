@@ -9,6 +9,9 @@ import type { WalFile, WalListing } from "./wal-listing.ts";
 /** Written and synced at a time while a ring is created, so that no commit waits long behind it. */
 const PREWRITE_BYTES = 4 * 1024 * 1024;
 
+/** The ring relieves the queue of fsyncs, so it must not wait in it. */
+const URGENT = { isUrgent: true };
+
 /** A log that writes entries. */
 export interface RingWriter {
   readonly id: number;
@@ -56,7 +59,7 @@ export async function createRingFile(
     const zeros = new Uint8Array(Math.min(PREWRITE_BYTES, sizeBytes));
     for (let position = BLOCK_BYTES; position < sizeBytes && !isCancelled(); position += zeros.length) {
       await file.write([zeros.subarray(0, sizeBytes - position)], position);
-      await file.sync();
+      await file.sync(URGENT);
     }
     await disk.syncFolder("");
     return file;
@@ -177,7 +180,7 @@ export class Ring {
     const position = BLOCK_BYTES + (start % this.#capacityBytes);
     const startMs = clock.monotonic();
     if (this.#file.writeNow?.(chunks, position) !== true) await this.#file.write(chunks, position);
-    await this.#file.sync();
+    await this.#file.sync(URGENT);
     this.listed.lastSequence = sequence;
     const { writers, endOffsets } = batch;
     for (let at = 0; at < writers.length; at++) writers[at]!.onCommitted(endOffsets[at]!);
