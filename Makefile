@@ -425,6 +425,10 @@ bench-damage: setup ## Measure consumer delay and repair time for a damaged batc
 bench-disk: setup ## Measure tail latency on a slow disk, optionally beside the commit BASE (needs root; ARGS=--help)
 	@$(NODE) bench/main.ts disk $(if $(BASE),--base "$(BASE)") $(ARGS)
 
+.PHONY: bench-synced
+bench-synced: setup ## Measure synced topics on limited volumes, optionally beside the commit BASE (needs root; ARGS=--help)
+	@$(NODE) bench/main.ts synced $(if $(BASE),--base "$(BASE)") $(ARGS)
+
 .PHONY: bench-healing
 bench-healing: setup ## Measure produce latency while the replicas of a dead broker are re-created
 	@$(NODE) bench/main.ts healing $(ARGS)

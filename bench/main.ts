@@ -50,6 +50,10 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     program: "bench/slow-disk/main.ts",
     summary: "Measure tail latency on a slow disk, and what blocks the event loop",
   },
+  synced: {
+    program: "bench/synced/main.ts",
+    summary: "Measure large batches, single records, failover and recovery of synced topics",
+  },
   healing: {
     program: "bench/healing/main.ts",
     summary: "Measure produce latency while a dead broker's replicas are re-created",

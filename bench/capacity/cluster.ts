@@ -1,63 +1,110 @@
 import { deleteTopic } from "../../test/harness/protocol/requests.ts";
-import { end, makeTopic, type Running, withConnection } from "../../test/harness/systems/system.ts";
-import { Driver, PARTITIONS } from "./driver.ts";
+import { end, makeTopic, type Running, until, withConnection } from "../../test/harness/systems/system.ts";
+import type { SlowVolume } from "../slow-disk/slow-volume.ts";
+import { Driver, type Offer } from "./driver.ts";
 import { type ClientName, driverProgram } from "./driver-build.ts";
-import type { SystemName } from "./result.ts";
+import { type SystemName, variantOf } from "./result.ts";
 
 /** Bounds a long run. Smaller segments would roll on all partitions at once in many rounds. */
 const RETENTION = { "segment.bytes": `${48 * 2 ** 20}`, "retention.bytes": `${4 * 2 ** 20}` };
+const SYNCED = { "flush.messages": "1" };
+/** Records per second to the synced topic beside an unsynced one. */
+const NEIGHBOUR_RATE = 1000;
+/** The images are in memory, so a topic is replaced before retention limits it. */
+const VOLUME_BYTES_MAX = 768 * 2 ** 20;
 
-interface Session {
-  readonly client: ClientName;
+interface Stream {
   readonly topic: string;
   readonly driver: Driver;
 }
 
-/** A running cluster, with one client and its topic at a time. */
+interface Session {
+  readonly client: ClientName;
+  /** The measured stream, and in a mixed cluster its synced neighbour. */
+  readonly streams: readonly Stream[];
+}
+
+/** A running cluster, with one client and its topics at a time. */
 export class Cluster {
   readonly system: SystemName;
   readonly running: Running;
+  /** Empty if the brokers share the machine's disk. */
+  readonly volumes: readonly SlowVolume[];
+  readonly #partitions: number;
   #session: Session | undefined;
   #topics = 0;
 
-  constructor(system: SystemName, running: Running) {
+  constructor(system: SystemName, running: Running, layout: { partitions: number; volumes: readonly SlowVolume[] }) {
     this.system = system;
     this.running = running;
+    this.volumes = layout.volumes;
+    this.#partitions = layout.partitions;
   }
 
   get brokers(): number {
     return this.running.brokers.length;
   }
 
-  get driver(): Driver {
-    return this.#session!.driver;
+  get clientPids(): number[] {
+    return this.#session?.streams.map(({ driver }) => driver.pid) ?? [];
   }
 
   /** Includes the client. */
   get pids(): number[] {
-    return [...this.running.pids, ...(this.#session === undefined ? [] : [this.driver.pid])];
+    return [...this.running.pids, ...this.clientPids];
+  }
+
+  /** See {@link Driver.round}. */
+  async round(offer: Offer): Promise<Uint32Array[]> {
+    const beside = { rate: NEIGHBOUR_RATE, durationMs: offer.durationMs };
+    const rounds = this.#session!.streams.map(({ driver }, index) => driver.round(index === 0 ? offer : beside));
+    return (await Promise.all(rounds))[0]!;
   }
 
   /** Replaces another client, and deletes that client's topic. Resolves to false if `client` was connected already. */
   async connect(client: ClientName): Promise<boolean> {
-    const [previous, broker] = [this.#session, this.running.brokers[0]!];
-    if (previous?.client === client) return false;
-    if (previous !== undefined) {
-      previous.driver[Symbol.dispose]();
-      await withConnection(broker, (connection) => deleteTopic(connection, previous.topic));
-    }
-    const topic = `capacity-${++this.#topics}`;
-    await makeTopic(broker, { name: topic, partitions: PARTITIONS, replicas: this.brokers, config: RETENTION });
-    this.#session = { client, topic, driver: new Driver(await driverProgram(client), this.running, topic) };
+    if (this.#session?.client === client) return false;
+    await this.#disconnect();
+    const variant = variantOf(this.system);
+    const streams = [await this.#openStream(client, variant === "synced" || variant === "no-wal" ? SYNCED : {})];
+    if (variant === "mixed") streams.push(await this.#openStream(client, SYNCED));
+    this.#session = { client, streams };
     // This round writes to every partition, and ends only after both groups have joined.
-    await this.driver.round({ rate: 2000, durationMs: 200 });
+    await this.round({ rate: 2000, durationMs: this.#partitions });
     return true;
   }
 
+  /** Replaces the topics if the volumes take too much memory. */
+  async freeVolumes(): Promise<void> {
+    const hasSpace = (): boolean => this.volumes.every((volume) => volume.usedBytes() <= VOLUME_BYTES_MAX);
+    if (hasSpace()) return;
+    const { client } = this.#session!;
+    await this.#disconnect();
+    await until("the deletion of the topics", hasSpace, { limitMs: 120_000 });
+    await this.connect(client);
+    for (const volume of this.volumes) volume.trim();
+  }
+
   async stop(): Promise<void> {
-    this.#session?.driver[Symbol.dispose]();
+    for (const { driver } of this.#session?.streams ?? []) driver[Symbol.dispose]();
     // A clean shutdown would sync records that are deleted next.
     await end(this.running.pids, 0);
-    await this.running.stop();
+    await this.running.stop({ keepsData: this.volumes.length > 0 });
+  }
+
+  async #openStream(client: ClientName, durability: Record<string, string>): Promise<Stream> {
+    const [topic, partitions] = [`capacity-${++this.#topics}`, this.#partitions];
+    const config = { ...RETENTION, ...durability };
+    await makeTopic(this.running.brokers[0]!, { name: topic, partitions, replicas: this.brokers, config });
+    return { topic, driver: new Driver(await driverProgram(client), this.running, topic, partitions) };
+  }
+
+  async #disconnect(): Promise<void> {
+    const streams = this.#session?.streams ?? [];
+    this.#session = undefined;
+    for (const { topic, driver } of streams) {
+      driver[Symbol.dispose]();
+      await withConnection(this.running.brokers[0]!, (connection) => deleteTopic(connection, topic));
+    }
   }
 }

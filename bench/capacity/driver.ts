@@ -28,11 +28,11 @@ export class Driver implements Disposable {
   readonly #output: AsyncIterator<Buffer, undefined>;
   #errors = "";
 
-  /** `topic` must be empty, and have {@link PARTITIONS} partitions. */
-  constructor(program: string, running: Running, topic: string) {
+  /** `topic` must be empty. */
+  constructor(program: string, running: Running, topic: string, partitions = PARTITIONS) {
     const { access } = running.brokers[0]!;
     const security = { CA: access?.ca ?? undefined, USERNAME: access?.user?.name, PASSWORD: access?.user?.password };
-    const target = { BOOTSTRAP: bootstrapOf(running), TOPIC: topic, PARTITIONS: `${PARTITIONS}` };
+    const target = { BOOTSTRAP: bootstrapOf(running), TOPIC: topic, PARTITIONS: `${partitions}` };
     this.#child = spawn(program, { env: { ...target, ...security, GOMAXPROCS: "1" } });
     endsWithBench(this.#child);
     const keep = (text: Buffer | Error): void => void (this.#errors = `${this.#errors}${String(text)}`.slice(-2000));

@@ -1,7 +1,9 @@
 import { Command, InvalidArgumentError } from "commander";
 import { FULL_WARM_UP } from "../measurement/warm-up.ts";
+import { DEFAULT_LIMITS, type VolumeLimits } from "../slow-disk/broker-volumes.ts";
 import { CLIENTS, type ClientName } from "./driver-build.ts";
-import { METHOD, SYSTEMS, type SystemName } from "./result.ts";
+import { PARTITIONS } from "./driver.ts";
+import { METHOD, productOf, SYSTEM_NAMES, variantOf, type SystemName } from "./result.ts";
 
 export interface Options {
   readonly base?: string;
@@ -11,6 +13,10 @@ export interface Options {
   readonly rates: readonly number[];
   readonly search: boolean;
   readonly overload?: true;
+  readonly p99Max?: number;
+  readonly partitions: number;
+  /** Undefined if the brokers share the machine's disk. */
+  readonly limits: VolumeLimits | undefined;
   readonly rounds: number;
   readonly seconds: number;
   readonly warmUp: number;
@@ -22,14 +28,26 @@ export interface Options {
   readonly publish?: string;
 }
 
+/** Such rounds include the background sync, and wrap the WAL. */
+const VOLUME_DEFAULTS = { seconds: 90, brokers: [3], clients: ["franz-go"] } as const;
+
+type Given = Omit<Options, "systems" | "limits"> & VolumeLimits & { systems?: SystemName[]; synced?: true };
+
 type Parser<T> = (text: string) => T;
 
-function integer(least: number, greatest: number): Parser<number> {
+export function integer(least: number, greatest: number): Parser<number> {
   return (text) => {
     if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= greatest) return Number(text);
     throw new InvalidArgumentError(`Use an integer from ${least} to ${greatest}.`);
   };
 }
+
+/** Adds the options of {@link VolumeLimits}. */
+export const withLimitOptions = (command: Command): Command =>
+  command
+    .option("--iops <count>", "limit the writes per second of each volume", integer(50, 1e6), DEFAULT_LIMITS.iops)
+    .option("--bandwidth <MB/s>", "limit the bandwidth of each volume", integer(1, 500), DEFAULT_LIMITS.bandwidth)
+    .option("--fsync-delay <ms>", "add this time to each fsync", integer(0, 1000), DEFAULT_LIMITS.fsyncDelay);
 
 function oneOf<T>(choices: readonly T[]): Parser<T> {
   return (text) => {
@@ -46,21 +64,24 @@ function listOf<T>(parse: Parser<T>): Parser<readonly T[]> {
 export function parseOptions(): Options {
   const rates: Parser<readonly number[]> = (text) => (text === "none" ? [] : listOf(integer(100, 1e6))(text));
   const seconds = integer(0, 3600);
-  const command = new Command("make bench-capacity")
+  const command = withLimitOptions(new Command("make bench-capacity"))
     .description("Measure what one core carries, and at what latency. Lists are separated by commas.")
     .option("--base <commit>", "compare with this commit, or with the checkout at this path (BASE)")
     .option(
       "--systems <list>",
-      "select tidemark, base, kafka (default: tidemark, and base or else kafka)",
-      listOf(oneOf(SYSTEMS)),
+      `select from ${SYSTEM_NAMES.join(", ")} (default: tidemark, and base or else kafka)`,
+      listOf(oneOf(SYSTEM_NAMES)),
     )
+    .option("--synced", "measure each system also with a synced topic, on limited volumes and in rounds of 90 s")
+    .option("--partitions <count>", "set the partitions of the topic", integer(1, 10_000), PARTITIONS)
     .option("--clients <list>", "select clients", listOf(oneOf(CLIENTS)), CLIENTS)
     .option("--brokers <list>", "select cluster sizes", listOf(oneOf(METHOD.brokers)), METHOD.brokers)
     .option("--rates <list>", 'measure latency at these records per second, or "none"', rates, METHOD.rates)
     .option("--no-search", "omit the search for the highest rate")
+    .option("--p99-max <ms>", "search for the highest rate whose p99 is at most this", integer(1, 60_000))
     .option("--overload", "measure the rate delivered under overload in every round, instead of searching")
     .option("--rounds <count>", "measure each rate this often", integer(1, 100), METHOD.rounds)
-    .option("--seconds <seconds>", "set the window of a round", integer(1, 60), METHOD.seconds)
+    .option("--seconds <seconds>", "set the window of a round", integer(1, 600), METHOD.seconds)
     .option("--warm-up <seconds>", "warm up Tidemark this long", seconds, FULL_WARM_UP.tidemarkMinimumMs / 1000)
     .option("--kafka-warm-up <seconds>", "warm up Kafka this long", seconds, FULL_WARM_UP.kafkaMinimumMs / 1000)
     .option("--attempts <count>", "limit the attempts at an undisturbed round", integer(1, 100), 3)
@@ -69,8 +90,17 @@ export function parseOptions(): Options {
     .option("--resume <file>", "save to this file, and measure only what it lacks or what was disturbed")
     .option("--publish <file>", "measure nothing; write the figures of this file to docs/ and README.md")
     .parse();
-  const given = command.opts<Omit<Options, "systems"> & Partial<Options>>();
-  const { base, systems = ["tidemark", base === undefined ? "kafka" : "base"] } = given;
-  if (systems.includes("base") && base === undefined) command.error("error: the system base needs BASE=COMMIT");
-  return { ...given, systems };
+  const given = command.opts<Given>();
+  const { base, iops, bandwidth, fsyncDelay } = given;
+  const named: readonly SystemName[] = given.systems ?? ["tidemark", base === undefined ? "kafka" : "base"];
+  const withSynced = (system: SystemName): SystemName[] => [system, `${productOf(system)}-synced`];
+  const systems = given.synced ? [...new Set(named.flatMap(withSynced))] : named;
+  if (systems.map(productOf).includes("base") && base === undefined) {
+    command.error("error: the system base needs BASE=COMMIT");
+  }
+  const isGiven = (name: string): boolean => command.getOptionValueSource(name) === "cli";
+  const hasVariant = systems.some((system) => variantOf(system) !== undefined);
+  if (!hasVariant && !Object.keys(DEFAULT_LIMITS).some(isGiven)) return { ...given, systems, limits: undefined };
+  const defaults = Object.fromEntries(Object.entries(VOLUME_DEFAULTS).filter(([name]) => !isGiven(name)));
+  return { ...given, ...defaults, systems, limits: { iops, bandwidth, fsyncDelay } };
 }

@@ -1,7 +1,7 @@
 /* Decides which round is next, and whether a round counts. */
 import { FULL_WARM_UP } from "../measurement/warm-up.ts";
 import type { Options } from "./options.ts";
-import { latencyRounds, type Round, type SystemName } from "./result.ts";
+import { hasPassed, latencyRounds, productOf, type Round, type SystemName } from "./result.ts";
 import { exceedsCapacity, nextStep, type Step } from "./search.ts";
 import { JIT_SHARE_MAX } from "./warm-up.ts";
 
@@ -23,10 +23,11 @@ export function missingStep(rounds: readonly Round[], extent: Extent): Step | un
 }
 
 export const warmUpMsOf = (system: SystemName, options: Options): number =>
-  1000 * (system === "kafka" ? options.kafkaWarmUp : options.warmUp);
+  1000 * (productOf(system) === "kafka" ? options.kafkaWarmUp : options.warmUp);
 
 export const hasFullWarmUp = (system: SystemName, options: Options): boolean =>
-  warmUpMsOf(system, options) >= (system === "kafka" ? FULL_WARM_UP.kafkaMinimumMs : FULL_WARM_UP.tidemarkMinimumMs);
+  warmUpMsOf(system, options) >=
+  (productOf(system) === "kafka" ? FULL_WARM_UP.kafkaMinimumMs : FULL_WARM_UP.tidemarkMinimumMs);
 
 export function isDisturbed(
   round: Omit<Round, "isDisturbed">,
@@ -34,7 +35,7 @@ export function isDisturbed(
 ): boolean {
   const { purpose, cpu } = round;
   // A disturbance cannot help a system to sustain a rate, and a search needs only a rough start.
-  if ((purpose === "search" && round.isSustained) || (purpose === "overload" && !limits.overload)) return false;
+  if ((purpose === "search" && hasPassed(round)) || (purpose === "overload" && !limits.overload)) return false;
   const isCompiling = cpu.jit > JIT_SHARE_MAX && !round.isTrial;
   return 100 * cpu.steal > limits.stealMax || cpu.foreign > FOREIGN_SHARE_MAX || isCompiling;
 }

@@ -3,7 +3,21 @@ import type { Delivery } from "./delivery.ts";
 import type { ClientName } from "./driver-build.ts";
 
 export const SYSTEMS = ["tidemark", "base", "kafka"] as const;
-export type SystemName = (typeof SYSTEMS)[number];
+export type Product = (typeof SYSTEMS)[number];
+/** `synced`: the topic is synced. `no-wal`: the same without a WAL. `mixed`: it is unsynced, beside a synced topic. */
+type Variant = "synced" | "no-wal" | "mixed";
+export type SystemName = Product | `${Product}-${Variant}`;
+
+export const SYSTEM_NAMES: readonly SystemName[] = SYSTEMS.flatMap((product): SystemName[] => [
+  product,
+  `${product}-synced`,
+  ...(product === "tidemark" ? (["tidemark-no-wal"] as const) : []),
+  `${product}-mixed`,
+]);
+
+export const productOf = (system: SystemName): Product => system.split("-")[0] as Product;
+
+export const variantOf = (system: SystemName): Variant | undefined => /-(.*)/.exec(system)?.[1] as Variant | undefined;
 
 /** What a published result must have. */
 export const METHOD = { brokers: [3, 1], rates: [1000, 4000, 16_000], rounds: 3, seconds: 8 } as const;
@@ -29,13 +43,25 @@ export interface CpuUse {
   readonly jit: number;
 }
 
+/** Per second, as the mean of the brokers' volumes. */
+export interface DiskUse {
+  readonly writes: number;
+  readonly bytes: number;
+  /** The number of brokers that had a WAL at the end of the window. */
+  readonly wals: number;
+}
+
 export interface Round extends Subject, Delivery {
   readonly purpose: "overload" | "search" | "latency";
   readonly rate: number;
   readonly cpu: CpuUse;
+  /** Only on limited volumes. */
+  readonly disk?: DiskUse;
+  /** Only in a search with a limit for p99. */
+  readonly isTooSlow?: boolean;
   /** True if the last attempt was disturbed too. */
   readonly isDisturbed: boolean;
-  /** True after a shortened warm-up, or with another window than the method's. */
+  /** True after a shortened warm-up, or with another window, disk or partition count than the method's. */
   readonly isTrial: boolean;
 }
 
@@ -52,6 +78,9 @@ export const roundsOf = ({ rounds }: Result, { system, brokers, client }: Subjec
 
 export const latencyRounds = (rounds: readonly Round[], rate: number): Round[] =>
   rounds.filter((round) => round.purpose === "latency" && round.rate === rate);
+
+export const hasPassed = ({ isSustained, isTooSlow }: Pick<Round, "isSustained" | "isTooSlow">): boolean =>
+  isSustained && isTooSlow !== true;
 
 const SATURATED_IDLE_MAX = 0.05;
 

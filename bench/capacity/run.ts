@@ -3,12 +3,15 @@ import path from "node:path";
 import { say } from "../figures/context.ts";
 import { promptDeletion } from "../figures/topics.ts";
 import type { StartOptions, System } from "../../test/harness/systems/system.ts";
+import type { BrokerVolumes } from "../slow-disk/broker-volumes.ts";
+import type { SlowVolume } from "../slow-disk/slow-volume.ts";
 import { Cluster } from "./cluster.ts";
 import { chooseCpus, pin } from "./cpus.ts";
+import { PARTITIONS } from "./driver.ts";
 import type { ClientName } from "./driver-build.ts";
 import type { Options } from "./options.ts";
 import { hasFullWarmUp, isDisturbed, missingStep, warmUpMsOf } from "./plan.ts";
-import { describeSize, METHOD, type Result, roundsOf, type Subject, type SystemName } from "./result.ts";
+import { describeSize, METHOD, type Result, roundsOf, type Subject, type SystemName, variantOf } from "./result.ts";
 import { describeRound, type Machine, measureRound } from "./round.ts";
 import type { Step } from "./search.ts";
 import { warmUp } from "./warm-up.ts";
@@ -32,6 +35,7 @@ export interface Run {
   readonly options: Options;
   readonly systems: ReadonlyMap<SystemName, System>;
   readonly directory: string;
+  readonly volumes: BrokerVolumes | undefined;
   readonly result: Result;
   save(): void;
 }
@@ -50,14 +54,19 @@ async function measureStep(run: Run, machine: Machine, cluster: Cluster, client:
   const isEstimate = step.purpose === "overload" && !options.overload;
   const times = { leadInMs: LEAD_IN_MS[step.purpose], windowMs: options.seconds * (isEstimate ? 500 : 1000) };
   const load = { ...step, ...times, ...(step.purpose === "overload" ? { backlogMax: OVERLOAD_BACKLOG_RECORDS } : {}) };
-  const isTrial = options.seconds !== METHOD.seconds || !hasFullWarmUp(system, options);
+  const hasOtherLoad =
+    options.limits !== undefined || options.partitions !== PARTITIONS || options.p99Max !== undefined;
+  const isTrial = hasOtherLoad || options.seconds !== METHOD.seconds || !hasFullWarmUp(system, options);
   for (let attempt = 1; ; attempt++) {
-    const measured = { system, brokers, client, ...step, isTrial, ...(await measureRound(machine, cluster, load)) };
+    const outcome = await measureRound(machine, cluster, load);
+    const isTooSlow = step.purpose === "search" && (outcome.latency?.p99Ms ?? 0) > (options.p99Max ?? Infinity);
+    const measured = { system, brokers, client, ...step, isTrial, ...outcome, ...(isTooSlow ? { isTooSlow } : {}) };
     const round = { ...measured, isDisturbed: isDisturbed(measured, options) };
     const isRepeated = round.isDisturbed && attempt < options.attempts;
     say(describeRound(round));
     (isRepeated ? result.discarded : result.rounds).push(round);
     run.save();
+    await cluster.freeVolumes();
     if (!isRepeated) return;
   }
 }
@@ -88,8 +97,16 @@ async function startClusters(run: Run, { clusters }: Machine): Promise<void> {
   for (const brokers of run.options.brokers) {
     for (const [system, launcher] of run.systems) {
       if (missingClients(run, { system, brokers }).length === 0) continue;
-      const running = await launcher.start(path.join(run.directory, `${system}-${brokers}`), { ...START, brokers });
-      const cluster = new Cluster(system, running);
+      const volumes: SlowVolume[] = [];
+      const running = await launcher.start(path.join(run.directory, `${system}-${brokers}`), {
+        ...START,
+        brokers,
+        config: { ...START.config, ...(variantOf(system) === "no-wal" ? { "log.wal.enable": "false" } : {}) },
+        prepareDataDirectory(directory) {
+          if (run.volumes !== undefined) volumes.push(run.volumes.mount(directory));
+        },
+      });
+      const cluster = new Cluster(system, running, { partitions: run.options.partitions, volumes });
       clusters.add(cluster);
       // The warm-up starts with the last client. Cold clusters that all create their topics at once can time out.
       await cluster.connect(missingClients(run, cluster).at(-1)!);
@@ -111,6 +128,7 @@ export async function measureMissing(run: Run): Promise<void> {
   try {
     await startClusters(run, machine);
     await Promise.all(Array.from(machine.clusters, warm));
+    await Promise.all(Array.from(machine.clusters, (cluster) => cluster.freeVolumes()));
     for (const brokers of options.brokers) {
       const clusters = [...machine.clusters].filter((cluster) => cluster.brokers === brokers);
       for (const client of options.clients) await measureClient(run, machine, clusters, client);

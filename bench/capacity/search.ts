@@ -1,5 +1,5 @@
 /* The search for the highest rate without a growing backlog. */
-import { isClientLimited, type Round } from "./result.ts";
+import { hasPassed, isClientLimited, type Round } from "./result.ts";
 
 const PRECISION = 1.1;
 /** One stall must not end the search. */
@@ -18,7 +18,7 @@ export interface HighestRate {
 /** The highest sustained rate or 0, and the lowest failed rate above it or Infinity. */
 function boundsOf(rounds: readonly Round[]): { low: number; high: number; tried: Round[]; failures: Round[] } {
   const tried = rounds.filter(({ purpose }) => purpose === "search");
-  const low = Math.max(0, ...tried.filter(({ isSustained }) => isSustained).map(({ rate }) => rate));
+  const low = Math.max(0, ...tried.filter(hasPassed).map(({ rate }) => rate));
   const high = Math.min(...tried.map(({ rate }) => rate).filter((rate) => rate > low));
   return { low, high, tried, failures: tried.filter(({ rate }) => rate === high) };
 }
@@ -45,5 +45,7 @@ export function highestRateOf(rounds: readonly Round[]): HighestRate | undefined
 }
 
 /** The latency at such a rate depends only on the length of the round, so it is not measured. */
-export const exceedsCapacity = (rounds: readonly Round[], rate: number): boolean =>
-  nextStep(rounds) === undefined && rate >= boundsOf(rounds).high;
+export function exceedsCapacity(rounds: readonly Round[], rate: number): boolean {
+  const { high, failures } = boundsOf(rounds);
+  return nextStep(rounds) === undefined && rate >= high && failures.some(({ isSustained }) => !isSustained);
+}

@@ -1,10 +1,26 @@
 /* The figures of a result. */
 import { summarise } from "../../test/harness/measurement/statistics.ts";
 import { digits, markdownOf } from "../report/report.ts";
-import { describeSize, latencyRounds, type Result, type Round, SYSTEMS } from "./result.ts";
+import {
+  describeSize,
+  latencyRounds,
+  productOf,
+  type Result,
+  type Round,
+  SYSTEM_NAMES,
+  type SystemName,
+  variantOf,
+} from "./result.ts";
 import { exceedsCapacity, type HighestRate, highestRateOf } from "./search.ts";
 
 const NAMES = { tidemark: "Tidemark", base: "base", kafka: "Apache Kafka" } as const;
+
+const VARIANTS = { synced: "synced", "no-wal": "synced without a WAL", mixed: "beside a synced topic" } as const;
+
+function titleOf(system: SystemName): string {
+  const [name, variant] = [NAMES[productOf(system)], variantOf(system)];
+  return variant === undefined ? name : `${name}, ${VARIANTS[variant]}`;
+}
 
 const medianOf = (values: readonly number[]): number => summarise(values).median;
 
@@ -41,13 +57,13 @@ export function capacityTable(result: Result, rates: readonly number[]): string 
     (one, other) =>
       one.brokers - other.brokers ||
       one.client.localeCompare(other.client) ||
-      SYSTEMS.indexOf(one.system) - SYSTEMS.indexOf(other.system),
+      SYSTEM_NAMES.indexOf(one.system) - SYSTEM_NAMES.indexOf(other.system),
   );
   const subjects = Map.groupBy(ordered, ({ brokers, client, system }) => `${brokers} ${client} ${system}`);
   const rows = Array.from(subjects.values(), (rounds) => {
     const { brokers, client, system } = rounds[0]!;
     const latencies = rates.map((rate) => latencyCell(rounds, rate));
-    return [`${describeSize(brokers)}, ${client}`, NAMES[system], rateCell(rounds), ...latencies];
+    return [`${describeSize(brokers)}, ${client}`, titleOf(system), rateCell(rounds), ...latencies];
   });
   const latencyHeads = rates.map((rate) => `p50; p99 at ${digits(rate)}/s`);
   return markdownOf(["on one core", "system", "highest rate, records/s", ...latencyHeads], rows);

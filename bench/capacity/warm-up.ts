@@ -5,7 +5,7 @@ import { digits } from "../report/report.ts";
 import type { Cluster } from "./cluster.ts";
 import { jitSeconds } from "./cpus.ts";
 import type { ClientName } from "./driver-build.ts";
-import { describeSubject } from "./result.ts";
+import { describeSubject, productOf } from "./result.ts";
 import { percent } from "./round.ts";
 
 /** Small batches make the most requests, and large batches reach other code. */
@@ -21,11 +21,11 @@ async function cycle(cluster: Cluster, client: ClientName, endMs: number): Promi
   const [cpuBefore, jitBefore] = [cpuSeconds(running.pids), jitSeconds(running.pids)];
   const durationMs = Math.max(100, Math.min(ROUND_MS, (endMs - nowMs()) / RATES.length));
   let records = 0;
-  for (const rate of RATES) records += (await cluster.driver.round({ rate, durationMs, backlogMax: rate }))[0]!.length;
+  for (const rate of RATES) records += (await cluster.round({ rate, durationMs, backlogMax: rate }))[0]!.length;
   const seconds = cpuSeconds(running.pids) - cpuBefore;
   const jitShare = (jitSeconds(running.pids) - jitBefore) / seconds;
   const progress = `${digits(records / seconds)} records per CPU-second`;
-  const jit = system === "kafka" ? `, jit ${percent(jitShare)}` : "";
+  const jit = productOf(system) === "kafka" ? `, jit ${percent(jitShare)}` : "";
   say(`${describeSubject({ system, brokers, client })}, warm-up: ${progress}${jit}`);
   return jitShare;
 }
@@ -42,7 +42,7 @@ export async function warmUp(cluster: Cluster, { clients, durationMs, awaitsJit 
     await cluster.connect(client);
     for (const endMs = nowMs() + durationMs / clients.length; nowMs() < endMs; ) await cycle(cluster, client, endMs);
   }
-  if (!awaitsJit || cluster.system !== "kafka") return;
+  if (!awaitsJit || productOf(cluster.system) !== "kafka") return;
   for (const endMs = nowMs() + EXTENSION_MS_MAX; nowMs() < endMs; ) {
     if ((await cycle(cluster, clients[0]!, endMs)) <= JIT_SHARE_MAX) return;
   }

@@ -15,6 +15,7 @@ import { end, killStartedAtExit } from "../../test/harness/systems/system.ts";
 import { tidemarkOf } from "../../test/harness/systems/tidemark-system.ts";
 import { report } from "../tiering/bench.ts";
 import { positive } from "../tiering/run-parts.ts";
+import { Cleaner } from "./cleaner.ts";
 import { DISK_BYTES_PER_SECOND, type Outcome, runScenario, type Scenario, SCENARIOS } from "./scenarios.ts";
 import { FILE_SYSTEMS, type FileSystem, SlowVolume } from "./slow-volume.ts";
 
@@ -42,7 +43,8 @@ interface Side {
 }
 
 async function measureRound(side: Side, scenario: Scenario, { fileSystem, seconds }: Options): Promise<void> {
-  await using volume = new SlowVolume(path.join(DIRECTORY, `${process.pid}`));
+  await using cleaner = new Cleaner();
+  const volume = new SlowVolume(path.join(DIRECTORY, `${process.pid}`), cleaner);
   volume.mount(fileSystem);
   const bytesPerSecond = volume.limitRate(DISK_BYTES_PER_SECOND);
   if (scenario.dirtyBytesMax !== undefined) volume.limitDirtyPages(scenario.dirtyBytesMax);

@@ -1,12 +1,23 @@
-import { execFileSync, spawn } from "node:child_process";
-import { once } from "node:events";
-import { existsSync, mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import path from "node:path";
 import { nowMs } from "../../test/harness/measurement/machine.ts";
+import { type Cleaner, quoted } from "./cleaner.ts";
 
 const IMAGE_BYTES = 8 * 2 ** 30;
 const CGROUPS = "/sys/fs/cgroup";
-const V1_LIMITS = `${CGROUPS}/blkio/blkio.throttle.write_bps_device`;
+const V1_LIMITS = `${CGROUPS}/blkio/blkio.throttle`;
+const SECTOR_BYTES = 512;
 /** The kernel lets a short burst exceed the limit. */
 const RATE_TOLERANCE = 1.5;
 
@@ -20,20 +31,19 @@ export type FileSystem = keyof typeof FILE_SYSTEMS;
 
 const run = (program: string, ...args: string[]): string => execFileSync(program, args, { encoding: "utf8" }).trim();
 const read = (file: string): string => readFileSync(file, "utf8").trim();
-const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 
 /** A file system in a loop-mounted image file, with limits that apply only to its loop device. Needs root. */
-export class SlowVolume implements AsyncDisposable {
+export class SlowVolume {
   readonly mountPoint: string;
   readonly #directory: string;
-  /** Runs its input lines in reverse order when the input closes, which also happens if this process is killed. */
-  readonly #cleaner = spawn("sh", ["-c", "tac | sh"], { stdio: ["pipe", "inherit", "inherit"], detached: true });
+  readonly #cleaner: Cleaner;
   /** MAJOR:MINOR */
   #device = "";
 
-  constructor(directory: string) {
+  constructor(directory: string, cleaner: Cleaner, mountPoint = path.join(directory, "volume")) {
     this.#directory = directory;
-    this.mountPoint = path.join(directory, "volume");
+    this.#cleaner = cleaner;
+    this.mountPoint = mountPoint;
   }
 
   /** The image is in memory, so that the machine's own disk adds no noise. */
@@ -48,18 +58,43 @@ export class SlowVolume implements AsyncDisposable {
     this.#device = run("mountpoint", "--fs-devno", this.mountPoint);
   }
 
+  /** Drops the page cache, as a restart of the machine does. Unsynced writes reach the device first. */
+  remount(): void {
+    const loopDevice = run("findmnt", "--noheadings", "--output", "SOURCE", this.mountPoint);
+    // An open loop device stays attached, and so keeps its number and its limits.
+    const fd = openSync(loopDevice, "r");
+    run("umount", this.mountPoint);
+    run("mount", loopDevice, this.mountPoint);
+    closeSync(fd);
+  }
+
   /** Returns the measured bytes per second. @throws Error if the limit has no effect */
   limitRate(bytesPerSecond: number): number {
-    if (existsSync(V1_LIMITS)) {
-      // Version 1 charges writeback to the root cgroup.
-      this.#set(V1_LIMITS, { to: `${this.#device} ${bytesPerSecond}`, back: `${this.#device} 0` });
-    } else {
-      const limits = `${this.#enterCgroup()}/io.max`;
-      this.#set(limits, { to: `${this.#device} wbps=${bytesPerSecond}`, back: `${this.#device} wbps=max` });
-    }
+    this.#limit("bps", bytesPerSecond);
     const measured = this.#rateOfWriting(bytesPerSecond / 2);
     if (measured <= bytesPerSecond * RATE_TOLERANCE) return measured;
     throw new Error(`device ${this.#device} is not slow: it wrote ${Math.round(measured / 1e6)} MB/s`);
+  }
+
+  limitIops(writesPerSecond: number): void {
+    this.#limit("iops", writesPerSecond);
+  }
+
+  /** Totals of the device. Like the IOPS limit, `writes` counts requests before they are merged, and flushes. */
+  written(): { writes: number; bytes: number } {
+    const [, , , , completed, merged, sectors] = read(`/sys/dev/block/${this.#device}/stat`).split(/\s+/).map(Number);
+    return { writes: completed! + merged!, bytes: sectors! * SECTOR_BYTES };
+  }
+
+  usedBytes(): number {
+    const { blocks, bfree, bsize } = statfsSync(this.mountPoint);
+    return (blocks - bfree) * bsize;
+  }
+
+  /** Frees the memory that deleted files take in the image. */
+  trim(): void {
+    run("sync", "--file-system", this.mountPoint);
+    run("fstrim", this.mountPoint);
   }
 
   /** The kernel then throttles writers as it does in a pod with little memory. Needs Linux 6.2. */
@@ -67,13 +102,19 @@ export class SlowVolume implements AsyncDisposable {
     const settings = `/sys/class/bdi/${this.#device}`;
     this.#set(`${settings}/strict_limit`, { to: "1", back: read(`${settings}/strict_limit`) });
     // The kernel stores the limit as a ratio.
-    this.#atCleanup(`echo ${read(`${settings}/max_ratio_fine`)} > ${settings}/max_ratio_fine`);
+    this.#cleaner.add(`echo ${read(`${settings}/max_ratio_fine`)} > ${settings}/max_ratio_fine`);
     writeFileSync(`${settings}/max_bytes`, `${sizeBytes}`);
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#cleaner.stdin.end();
-    await once(this.#cleaner, "exit");
+  #limit(unit: "bps" | "iops", perSecond: number): void {
+    const v1Limits = `${V1_LIMITS}.write_${unit}_device`;
+    if (existsSync(v1Limits)) {
+      // Version 1 charges writeback to the root cgroup.
+      this.#set(v1Limits, { to: `${this.#device} ${perSecond}`, back: `${this.#device} 0` });
+    } else {
+      const limits = `${this.#enterCgroup()}/io.max`;
+      this.#set(limits, { to: `${this.#device} w${unit}=${perSecond}`, back: `${this.#device} w${unit}=max` });
+    }
   }
 
   #rateOfWriting(sizeBytes: number): number {
@@ -89,25 +130,22 @@ export class SlowVolume implements AsyncDisposable {
   #enterCgroup(): string {
     const previous = path.join(CGROUPS, /^0::(.*)$/m.exec(read("/proc/self/cgroup"))![1]!, "cgroup.procs");
     const cgroup = `${CGROUPS}/tidemark-bench-${process.pid}`;
+    if (existsSync(cgroup)) return cgroup;
     mkdirSync(cgroup);
-    this.#atCleanup(`rmdir ${cgroup}`);
-    this.#atCleanup(`for pid in $(cat ${cgroup}/cgroup.procs); do echo $pid > ${quoted(previous)}; done`);
+    this.#cleaner.add(`rmdir ${cgroup}`);
+    this.#cleaner.add(`for pid in $(cat ${cgroup}/cgroup.procs); do echo $pid > ${quoted(previous)}; done`);
     writeFileSync(`${cgroup}/cgroup.procs`, `${process.pid}`);
     return cgroup;
   }
 
   #mount(directory: string, args: readonly string[]): void {
     mkdirSync(directory, { recursive: true });
-    this.#atCleanup(`umount --lazy ${quoted(directory)}; rmdir ${quoted(directory)}`);
+    this.#cleaner.add(`umount --lazy ${quoted(directory)}; rmdir ${quoted(directory)}`);
     run("mount", ...args, directory);
   }
 
   #set(file: string, { to, back }: { to: string; back: string }): void {
-    this.#atCleanup(`echo ${back} > ${file}`);
+    this.#cleaner.add(`echo ${back} > ${file}`);
     writeFileSync(file, to);
-  }
-
-  #atCleanup(command: string): void {
-    this.#cleaner.stdin.write(`${command}\n`);
   }
 }

@@ -1,4 +1,5 @@
 import { mkdirSync, rmSync } from "node:fs";
+import path from "node:path";
 import { KAFKA_HOST, KafkaServer, type KafkaSettings, tieringSettings } from "#testing/kafka.ts";
 import type { Access } from "../protocol/access.ts";
 import { javaArguments, run } from "./jars.ts";
@@ -74,6 +75,9 @@ export const kafkaSystem = (jars: string): System => ({
     const protocol = tls?.listener ?? "PLAINTEXT";
     const listener = startOptions.hasClientListener === true ? "CLIENTS" : protocol;
     const tool = { file: "java", args: javaArguments(jars, "256m") };
+    for (let id = 1; id <= brokerCountOf(startOptions); id++) {
+      startOptions.prepareDataDirectory?.(path.join(folder, `${id}`, "data"));
+    }
     const servers = await KafkaServer.format(tool, {
       directory: folder,
       servers: brokerCountOf(startOptions),

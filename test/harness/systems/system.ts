@@ -46,6 +46,8 @@ export interface StartOptions {
   readonly brokers?: number;
   /** Tidemark only: the heap limit of each process. */
   readonly heapMebibytes?: number;
+  /** Called for each broker before its start, for example to mount a volume. */
+  readonly prepareDataDirectory?: (directory: string) => void;
   /** Tidemark only: further environment variables of every process. */
   readonly env?: Readonly<Record<string, string>>;
   /** Tidemark only, with `config`: clients authenticate on a plaintext port, and ACLs are enforced. */

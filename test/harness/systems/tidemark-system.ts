@@ -110,6 +110,7 @@ export const tidemarkOf = (checkout: string): System => ({
     mkdirSync(folder, { recursive: true });
     const data = path.join(folder, "data");
     const count = brokerCountOf(startOptions);
+    for (let id = 0; id < count; id++) startOptions.prepareDataDirectory?.(path.join(data, `broker-${id}`));
     const isPackaged = startOptions.isAlone === true || startOptions.isPackaged === true;
     const command = isPackaged
       ? { file: process.execPath, args: [await packagedCommand(checkout)] }
