@@ -2,6 +2,7 @@ import type { RemoteServicesHost } from "./remote-services.ts";
 import type { RemoteLayer } from "./remote/remote-layer.ts";
 import { Scrubber } from "./scrub/scrubber.ts";
 import { addSyncMetrics } from "./http/sync-metrics.ts";
+import { addWalMetrics } from "./http/wal-metrics.ts";
 import { addScrubMetrics } from "./http/scrub-metrics.ts";
 import { type Incarnation, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
@@ -237,6 +238,7 @@ export class RunningBroker {
     const { ports, metrics } = this.#base;
     const { clock, disk } = ports;
     addSyncMetrics(metrics, () => backgroundSync.oldestAgeMs(clock.monotonic()));
+    const onCommitted = addWalMetrics(metrics, wal);
     const issuers = this.authentication?.issuers ?? null;
     const cleaner = this.#logCleaner();
     addCleanerMetrics(metrics, cleaner.figures, ...(this.tiering === null ? [] : [this.tiering.cleanerFigures]));
@@ -248,7 +250,8 @@ export class RunningBroker {
       this.repair,
       this.setAside,
       {
-        start: () => wal.start({ isEnabled: () => context.config().logWalEnable, onBug: this.#base.onBug }),
+        start: () =>
+          wal.start({ isEnabled: () => context.config().logWalEnable, onCommitted, onBug: this.#base.onBug }),
         close: () => wal.close(),
       },
       { start: () => replicas.start(), close: () => undisturbed(disk, () => replicas.stop(), { isShutdown: true }) },

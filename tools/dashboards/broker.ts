@@ -284,9 +284,12 @@ const resources = [
   }),
   graph({
     title: "Bytes on disk",
-    description: "Size of the records.",
+    description: "Size of the records, and of the write-ahead log.",
     unit: "bytes",
-    lines: [{ query: `sum by (pod) (tidemark_log_bytes${b})`, legend: "{{pod}}" }],
+    lines: [
+      { query: `sum by (pod) (tidemark_log_bytes${b})`, legend: "{{pod}}" },
+      { query: `sum by (pod) (tidemark_wal_size_bytes${b}) > 0`, legend: "{{pod}} WAL" },
+    ],
   }),
 ];
 
@@ -369,6 +372,45 @@ const compaction = [
   }),
 ];
 
+const wal = [
+  graph({
+    title: "WAL commits per second",
+    description: "Each commit is one write and fsync for all synced partitions.",
+    unit: "cps",
+    lines: [
+      {
+        query: `sum by (pod) (rate(tidemark_wal_commit_duration_seconds_count${b}[$__rate_interval]))`,
+        legend: "{{pod}}",
+      },
+    ],
+  }),
+  graph({
+    title: "WAL commit latency, p99",
+    description: "An acknowledgement waits for up to two commits on each replica.",
+    unit: "s",
+    lines: [
+      {
+        query: quantileOf(0.99, { by: "pod, le", buckets: `tidemark_wal_commit_duration_seconds_bucket${b}` }),
+        legend: "{{pod}}",
+      },
+    ],
+  }),
+  graph({
+    title: "WAL fill level",
+    description: "The broker syncs segments from 50% on. At 100%, it syncs each partition separately.",
+    unit: "percentunit",
+    lines: [{ query: `max by (pod) (tidemark_wal_fill_ratio${b})`, legend: "{{pod}}" }],
+  }),
+  graph({
+    title: "WAL bytes written",
+    description: "The disk bandwidth that the write-ahead log adds.",
+    unit: "Bps",
+    lines: [
+      { query: `sum by (pod) (rate(tidemark_wal_written_bytes_total${b}[$__rate_interval]))`, legend: "{{pod}}" },
+    ],
+  }),
+];
+
 export const broker = board(
   { uid: "tidemark-broker", title: "Tidemark: broker", description: "Requests and resources of brokers." },
   [
@@ -381,6 +423,7 @@ export const broker = board(
     { title: "Resources", panels: resources },
     { title: "Memory limits", panels: limits },
     { title: "Compaction", panels: compaction },
+    { title: "Write-ahead log", panels: wal, isCollapsed: true },
     { title: "HTTP API", panels: http, isCollapsed: true },
   ],
 );

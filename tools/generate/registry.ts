@@ -1,5 +1,6 @@
 import { addWaitMetrics } from "../../broker/waits/wait-metrics.ts";
 import { addSyncMetrics } from "../../broker/http/sync-metrics.ts";
+import { addWalMetrics } from "../../broker/http/wal-metrics.ts";
 import { addScrubMetrics } from "../../broker/http/scrub-metrics.ts";
 import type { Registry } from "prom-client";
 import { registerMetrics } from "#adapters/metrics-registry.ts";
@@ -85,6 +86,7 @@ function brokerMetrics(): Metrics {
   addOutageMetrics(metrics, { stalled: { count: 0 }, suspension: { count: 0 }, context: { produceTimeoutCount: 0 } });
   addSetAsideMetrics(metrics, { summary: null, failureCount: 0 });
   addSyncMetrics(metrics, () => 0);
+  addWalMetrics(metrics, { usage: null })({ sizeBytes: 1, durationMs: 1 });
   addWaitMetrics(metrics, { waits: new Map([[0 as BrokerId, 0]]), demotion: { reason: "Requested", sinceMs: 0 } });
   addScrubMetrics(metrics, { figures: { bytesRead: 0, verifiedAtMs: 0 }, nowMs: () => 0 });
   addStableOffsetMetrics(metrics, { replicas: () => [], nowMs: () => 0 });
