@@ -2,17 +2,24 @@ import type { Clock } from "#base/clock.ts";
 import { higherOffset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Disk } from "#ports/disk.ts";
+import type { SetAsideRecords } from "../set-aside/set-aside-records.ts";
 import type { DataFolder, PartitionFolder } from "../storage/directory/data-folder.ts";
 import type { SharedStorage } from "../storage/shared-storage.ts";
-import { walFileName } from "../storage/wal/commit-format.ts";
 import type { WalLimits } from "../storage/wal/wal-limits.ts";
 import { WalListing } from "../storage/wal/wal-listing.ts";
 import { WriteAheadLog } from "../storage/wal/write-ahead-log.ts";
 
 /* Connects the write-ahead log to its data directory. */
 
+interface WalPorts {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly setAside?: Pick<SetAsideRecords, "unreplayed">;
+}
+
 export function newWriteAheadLog(
-  { disk, clock, logger }: { disk: Disk; clock: Clock; logger: Logger },
+  { disk, clock, logger, setAside }: WalPorts,
   { folder, shared, limits }: { folder: DataFolder; shared: SharedStorage; limits: WalLimits },
 ): WriteAheadLog {
   const { checkpoint, stored } = folder.wal;
@@ -25,7 +32,7 @@ export function newWriteAheadLog(
     diskWaits: shared.diskWaits,
     listing: new WalListing(checkpoint, stored?.files ?? []),
     newFileId: () => folder.wal.newFileId(),
-    keepUnreplayed: async (fileId) => void (await shared.quarantine.keep(".", { name: walFileName(fileId) })),
+    keepUnreplayed: async (fileId) => await setAside?.unreplayed.keep(fileId),
   });
 }
 

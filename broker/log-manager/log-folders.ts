@@ -51,7 +51,7 @@ export interface LogFoldersPorts {
   readonly slabs?: SlabPool | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly setAside?: Pick<SetAsideRecords, "keepRemoved" | "pending">;
+  readonly setAside?: Pick<SetAsideRecords, "keepRemoved" | "pending" | "unreplayed">;
 }
 
 type Opening = Pick<

@@ -57,6 +57,7 @@ export async function verifyBrokerDirectory(ports: {
   const names = new Set(await disk.list(""));
   const logs = new LogFolders({ disk, clock, logger: silent }, folder, { mayLeaveOut: true });
   const stored = await logs.recover(earlierLogConfigs(rows, { broker: String(brokerId), static: {} }));
+  findings.push(...logs.wal.recovery.problems);
   const opened = new Set(stored.map(({ topic, partition }) => folderOf(topic, partition)));
   for (const path of expected.filter((name) => !opened.has(name))) {
     findings.push({ path, problem: names.has(path) ? "the log cannot be opened" : "the directory is missing" });

@@ -109,7 +109,8 @@ function estimatedBytes({ segments }: PartitionLog, from: Offset): number {
   return totalBytes;
 }
 
-async function requireSpace(disk: Disk, copyBytes: number): Promise<void> {
+/** @throws TidemarkError DISK_FULL */
+export async function requireSpace(disk: Disk, copyBytes: number): Promise<void> {
   const space = await disk.space?.();
   if (space === undefined) return;
   const neededBytes = Math.ceil(copyBytes + Math.min(RESERVE_BYTES, space.sizeBytes / 100));

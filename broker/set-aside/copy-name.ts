@@ -16,11 +16,15 @@ export interface CopyName {
   readonly lastEpoch: LeaderEpoch;
   /** Unix time at which the records were set aside. */
   readonly atMs: number;
-  /** `pending`: not reported, because the partition may still have the records. */
-  readonly reason: "truncated" | "removed" | "pending";
+  /**
+   * `pending`: not reported, because the partition may still have the records.
+   * `unreplayed`: pending, and from a write-ahead log. The log may have truncated the records, so they never return.
+   */
+  readonly reason: "truncated" | "removed" | "pending" | "unreplayed";
 }
 
-const NAME = /^set-aside\.([^.]+)\.(\d+)\.(\d+)\.(-1|\d+)\.(-1|\d+)\.(-1|\d+)\.(\d+)\.(truncated|removed|pending)$/;
+const NAME =
+  /^set-aside\.([^.]+)\.(\d+)\.(\d+)\.(-1|\d+)\.(-1|\d+)\.(-1|\d+)\.(\d+)\.(truncated|removed|pending|unreplayed)$/;
 
 /** It does not end in `-<number>`, so no version takes it for a partition. */
 export const directoryOf = ({ topicId, partition, from, to, epochBefore, lastEpoch, atMs, reason }: CopyName): string =>

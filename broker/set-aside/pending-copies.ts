@@ -96,9 +96,8 @@ export class PendingCopies {
 
   /** See KeepStranded. */
   async keep({ topic, topicId, partition }: StoredName, batches: AsyncIterable<StrandedBatch>): Promise<void> {
-    const { disk, clock, logger } = this.#host;
-    // The time makes the names of two copies with the same offsets unique.
-    const newOrigin = () => ({ topicId, partition, atMs: Math.max(Math.floor(clock.now()), this.#lastAtMs + 1) });
+    const { disk, logger } = this.#host;
+    const newOrigin = () => ({ topicId, partition, atMs: this.#uniqueTimeMs(), reason: "pending" as const });
     try {
       for await (const name of writePending(disk, batches, newOrigin)) {
         this.#add({ ...name, loss: NO_LOSS });
@@ -111,6 +110,21 @@ export class PendingCopies {
       const why = `cannot set aside possibly committed records: ${error.message}`;
       throw new TidemarkError("DISK_FAILED", why, { cause: error });
     }
+  }
+
+  /**
+   * Keeps batches of a write-ahead log. They have no `lastEpoch`, so `read` never returns them. An older version may
+   * have run since they were written, so their losses are unknown.
+   * @throws TidemarkError for a disk error
+   */
+  async keepUnreplayed({ topicId, partition }: PartitionName, batches: Iterable<Uint8Array>): Promise<void> {
+    const newOrigin = () => ({ topicId, partition, atMs: this.#uniqueTimeMs(), reason: "unreplayed" as const });
+    for await (const name of writePending(this.#host.disk, batches, newOrigin)) this.adopt(name);
+  }
+
+  /** The time makes the names of two copies with the same offsets unique. */
+  #uniqueTimeMs(): number {
+    return Math.max(Math.floor(this.#host.clock.now()), this.#lastAtMs + 1);
   }
 
   noteRow(row: PartitionRow): void {
@@ -215,10 +229,10 @@ export class PendingCopies {
   }
 
   async #report({ loss: _, cursor: __, ...copy }: PendingCopy): Promise<void> {
-    const { disk, clock } = this.#host;
+    const { disk } = this.#host;
     if (!(await disk.list("")).includes(directoryOf(copy))) return;
     // Retention counts from the time at which an administrator can know of the copy.
-    this.#lastAtMs = Math.max(Math.floor(clock.now()), this.#lastAtMs + 1);
+    this.#lastAtMs = this.#uniqueTimeMs();
     const name: CopyName = { ...copy, atMs: this.#lastAtMs, reason: "truncated" };
     await disk.rename(directoryOf(copy), directoryOf(name));
     await this.#announce(name);
@@ -258,6 +272,7 @@ async function hasLostBatch(
 ): Promise<boolean> {
   const loss = lossSince(copy.loss, row);
   if (loss.lossyEpoch <= 0) return false;
+  const mayHaveDamagedEpochs = copy.reason === "pending" && copy.lastEpoch === NO_EPOCH;
   let unreadBytes = 0;
   await forEachSegment(disk, directoryOf(copy), (file) => (unreadBytes += file.sizeBytes));
   let cursor: Cursor | null = null;
@@ -267,7 +282,7 @@ async function hasLostBatch(
     for (const at of batchPositions(page.records)) {
       const [last, epoch] = [lastOffsetOf(page.records, at), leaderEpochOf(page.records, at)];
       // The epoch of a batch that did not fit its neighbours may be damaged, so it does not date the batch.
-      if (epoch >= loss.lossyEpoch && copy.lastEpoch === NO_EPOCH) return true;
+      if (epoch >= loss.lossyEpoch && mayHaveDamagedEpochs) return true;
       if (mustKeepBatch({ epoch, from: last, to: plusRecords(last, 1) }, await compare(epoch), loss)) return true;
     }
     unreadBytes -= page.records.length;

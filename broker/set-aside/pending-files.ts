@@ -8,12 +8,12 @@ import { type CopyName, directoryOf, temporaryOf } from "./copy-name.ts";
 
 const WRITE_BYTES = 1024 * 1024;
 
-type Origin = Pick<CopyName, "topicId" | "partition" | "atMs">;
+type Origin = Pick<CopyName, "topicId" | "partition" | "atMs" | "reason">;
 
 /** Batches, with one batch of lookahead. */
 interface Source {
   head: StrandedBatch | undefined;
-  readonly rest: AsyncIterator<StrandedBatch, undefined>;
+  readonly rest: AsyncIterator<StrandedBatch, undefined> | Iterator<StrandedBatch, undefined>;
 }
 
 /**
@@ -25,10 +25,10 @@ interface Source {
  */
 export async function* writePending(
   disk: Disk,
-  batches: AsyncIterable<StrandedBatch>,
+  batches: AsyncIterable<StrandedBatch> | Iterable<StrandedBatch>,
   newOrigin: () => Origin,
 ): AsyncGenerator<CopyName> {
-  const rest = batches[Symbol.asyncIterator]();
+  const rest = Symbol.asyncIterator in batches ? batches[Symbol.asyncIterator]() : batches[Symbol.iterator]();
   try {
     const source: Source = { head: (await rest.next()).value, rest };
     const starts = new Set<Offset>();
@@ -47,7 +47,7 @@ export async function* writePending(
 async function writeCopy(disk: Disk, source: Source, origin: Origin): Promise<CopyName> {
   const from = baseOffsetOf(source.head!, 0);
   const { fitsNeighbours } = source.head!;
-  let name: CopyName = { ...origin, from, to: from, epochBefore: NO_EPOCH, lastEpoch: NO_EPOCH, reason: "pending" };
+  let name: CopyName = { ...origin, from, to: from, epochBefore: NO_EPOCH, lastEpoch: NO_EPOCH };
   const directory = temporaryOf(name);
   try {
     await disk.makeFolder(directory);

@@ -20,6 +20,7 @@ import { type CopyName, directoryOf, parseDirectory, temporaryOf } from "./copy-
 import { type Cursor, type Page, readPage } from "./copy-reader.ts";
 import { LeaderLog, LeaderUnavailable } from "./leader-log.ts";
 import { PendingCopies, type PendingHost } from "./pending-copies.ts";
+import { UnreplayedFiles } from "./unreplayed-files.ts";
 
 const EXPIRY_CHECK_MS = 10_000;
 /** Each copy holds a few MiB of memory while it is written. */
@@ -52,6 +53,7 @@ export class SetAsideRecords implements RecordKeeper, Service {
   /** Attempts to set records aside that a disk error ended. */
   failureCount = 0;
   readonly pending: PendingCopies;
+  readonly unreplayed: UnreplayedFiles;
   readonly #host: SetAsideHost;
   /** By directory. */
   readonly #copies = new Map<string, Copy>();
@@ -66,6 +68,7 @@ export class SetAsideRecords implements RecordKeeper, Service {
   constructor(host: SetAsideHost) {
     this.#host = host;
     this.pending = new PendingCopies(host, (name) => this.#announce(name));
+    this.unreplayed = new UnreplayedFiles(host, this.pending);
     this.#expiry = host.tasks.add({
       intervalMs: () => EXPIRY_CHECK_MS,
       isDue: () => this.#copies.size > 0,
@@ -78,8 +81,9 @@ export class SetAsideRecords implements RecordKeeper, Service {
   async load(): Promise<void> {
     for (const directory of await this.#host.disk.list("")) {
       const name = parseDirectory(directory);
-      if (name?.reason === "pending") this.pending.adopt(name);
-      else if (name !== null) await this.#add(name);
+      if (name === null) this.unreplayed.adopt(directory);
+      else if (name.reason === "pending" || name.reason === "unreplayed") this.pending.adopt(name);
+      else await this.#add(name);
     }
   }
 

@@ -18,6 +18,9 @@ export function rejectScaleDown(directory: string, { had, desired }: { had: numb
   throw new TidemarkError("BAD_INPUT", `${problem}; start it with ${had}, or add --scale-down to drain the others`);
 }
 
+/** A segment, or a write-ahead log whose records are not set aside yet. */
+const HAS_RECORDS = /\.log$|^write-ahead-log\..*\.unreplayed$/;
+
 /**
  * Deletes the directory of a drained and stopped broker, unless it has segments. The controller does not know of all
  * records: the metadata may have lost their topic, or the broker may have set them aside after its last report.
@@ -27,7 +30,7 @@ function deleteIfDrained(directory: string): string | null {
   try {
     const files = readdirSync(directory, { recursive: true, encoding: "utf8" });
     // A broker renames the directory of a removed replica, and deletes it in the background.
-    const segment = files.find((file) => file.endsWith(".log") && !path.dirname(file).endsWith("-delete"));
+    const segment = files.find((file) => HAS_RECORDS.test(file) && !path.dirname(file).endsWith("-delete"));
     if (segment === undefined) rmSync(directory, { recursive: true, force: true });
     return segment ?? null;
   } catch (error) {

@@ -21,8 +21,9 @@ export async function readCommits(
   disk: Disk,
   fileId: string,
   visit: (commits: readonly Commit[]) => Promise<void> | void,
+  path = walFileName(fileId),
 ): Promise<ReadFile> {
-  const file = await orUnreadable(disk.open(walFileName(fileId)), null);
+  const file = await orUnreadable(disk.open(path), null);
   if (file === null) return { sizeBytes: 0, hasUnreadableBlocks: false };
   try {
     const { sizeBytes } = file;

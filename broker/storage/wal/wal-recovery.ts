@@ -1,12 +1,13 @@
-import { isTidemarkError } from "#base/errors.ts";
-import { type Offset, partitionKey, type TopicId } from "#base/ids.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { type Offset, type TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import type { WalMember } from "../directory/stored-wal.ts";
 import { unlessFull } from "../files/unless-full.ts";
-import { entriesOf, type LogName, logNameOf, walFileName } from "./commit-format.ts";
+import { type LogName, walFileName } from "./commit-format.ts";
 import { copyEntries } from "./evacuation.ts";
 import type { LiveRange } from "./live-entries.ts";
+import { logsIn } from "./logged-batches.ts";
 import { replay } from "./replay.ts";
 import { removeWalFile, type WalDisk } from "./wal-disk.ts";
 import type { WalFile, WalListing } from "./wal-listing.ts";
@@ -41,6 +42,8 @@ export class WalRecovery {
   readonly #inherited: ReadonlySet<WalFile>;
   /** The ring, which stays although it has no member. */
   inUse: WalFile | null = null;
+  /** What `replayAll` has found, for `tidemark verify`. */
+  readonly problems: { readonly path: string; readonly problem: string }[] = [];
 
   constructor(host: RecoveryHost) {
     this.#host = host;
@@ -90,17 +93,24 @@ export class WalRecovery {
     const gone = members.filter((member) => !isPresent(member) && start.topicIds.get(member.folder) !== null);
     for (const member of gone) listing.end(file, member);
     const incomplete: WalMember[] = [];
+    const withoutSegment = [...gone];
     for (const [member, result] of await replay(this.#host, this.#rangeOf(file), members.filter(isPresent))) {
       const { hasLostEntries, hasLostSegments, endOffset, error } = result;
       if (error?.code === "DISK_FULL") throw error;
       if (error !== null) continue;
       // The page cache has every write. It was acknowledged, so it must be durable before its entry ends.
       const isWhole = !hasLostEntries || (start.hasPageCache && (await this.#syncAllSegments(member.folder)));
+      if (hasLostSegments) withoutSegment.push(member);
       if (!isWhole || hasLostSegments) incomplete.push(member);
       else if (!hasLostEntries) start.noteSynced(member, endOffset);
       listing.end(file, member);
     }
+    await this.#tryToKeepEntries(file, withoutSegment);
     start.noteIncomplete(incomplete);
+    for (const { folder } of incomplete) {
+      const problem = `the last records of ${folder} may be missing: this file or a segment is torn or damaged`;
+      this.problems.push({ path: walFileName(file.id), problem });
+    }
     const fields = { file: walFileName(file.id), partitions: members.length, incomplete: incomplete.length };
     if (incomplete.length === 0) logger.info("replayed the write-ahead log", fields);
     else logger.warn("write-ahead log is torn or damaged; its partitions may lack their last records", fields);
@@ -125,20 +135,14 @@ export class WalRecovery {
   async #giveUp(fileId: string, found: { file: WalFile | undefined; isNewer: boolean; start: WalAtStart }) {
     const { disk, listing, logger } = this.#host;
     const { file, isNewer, start } = found;
-    const named = new Map<string, LogName>();
-    await readCommits(disk, fileId, (commits) => {
-      for (const commit of commits) {
-        for (const { content } of entriesOf(commit, () => true)) {
-          const name = content && logNameOf(content);
-          if (name !== null) named.set(partitionKey(name), name);
-        }
-      }
-    });
+    const named = await logsIn(disk, { fileId, path: walFileName(fileId) });
     const members = [...(file?.members.values() ?? [])];
-    if (isNewer) start.noteIncomplete([...named.values(), ...members]);
-    if (named.size > 0) {
+    if (isNewer) start.noteIncomplete([...named, ...members]);
+    if (named.length > 0) {
       const why = isNewer ? "the checkpoints are lost or outdated" : "an older version has used the data directory";
       logger.warn("write-ahead log cannot be replayed; keeping its records", { file: walFileName(fileId), why });
+      const problem = `the file cannot be replayed, because ${why}; the broker sets its records aside`;
+      this.problems.push({ path: walFileName(fileId), problem });
       await this.#host.keepUnreplayed(fileId);
     }
     for (const member of members) listing.end(file!, member);
@@ -153,19 +157,37 @@ export class WalRecovery {
     if (listing.membersOf(folder).length === 0) return;
     await this.#turns.pass(async () => {
       for (const { file, member } of listing.membersOf(folder)) {
-        const { error } = (await replay(this.#host, this.#rangeOf(file), [member])).get(member)!;
+        const { error, hasLostSegments } = (await replay(this.#host, this.#rangeOf(file), [member])).get(member)!;
         if (error !== null && !mayGiveUp) throw error;
-        if (error !== null) await this.#keepEntries(file, member);
+        if (error !== null) await this.#keepEntries(file, [member]);
+        else if (hasLostSegments) await this.#tryToKeepEntries(file, [member]);
         listing.end(file, member);
       }
     });
     await this.removeUnused();
   }
 
-  async #keepEntries(file: WalFile, member: WalMember): Promise<void> {
-    const { id } = await this.#copy(file, [member]);
-    await this.#host.keepUnreplayed(id);
-    await removeWalFile(this.#host.disk, id);
+  /** @throws TidemarkError FILE_REFUSED, which leaves the log's directory in place and does not stop the broker */
+  async #keepEntries(file: WalFile, members: readonly WalMember[]): Promise<void> {
+    try {
+      const { id } = await this.#copy(file, members);
+      await this.#host.keepUnreplayed(id);
+      await removeWalFile(this.#host.disk, id);
+    } catch (cause) {
+      if (!isTidemarkError(cause)) throw cause;
+      const why = `cannot set aside entries of the write-ahead log: ${cause.message}`;
+      throw new TidemarkError("FILE_REFUSED", why, { cause });
+    }
+  }
+
+  /** For entries whose segment is lost. They must end even without a copy, because another file may get its name. */
+  async #tryToKeepEntries(file: WalFile, members: readonly WalMember[]): Promise<void> {
+    if (members.length === 0) return;
+    await this.#keepEntries(file, members).catch((error: unknown) => {
+      if (!isTidemarkError(error)) throw error;
+      const fields = { folders: members.map(({ folder }) => folder), why: error.message };
+      this.#host.logger.error("cannot set aside the records of a lost segment", fields);
+    });
   }
 
   /** Moves the entries of logs that stay offline into a file of their own. It is listed with the next checkpoint. */
