@@ -20,6 +20,7 @@ const adapter = (name: string): string =>
 /** Runs `code` with a broker's adapters on the machine, and returns its output. */
 function run(code: string): string {
   const program = `
+    import fs from "node:fs";
     import { isMainThread, Worker } from "node:worker_threads";
     import { hostIdentity } from ${adapter("host-identity.ts")};
     import { NodeDisk } from ${adapter("node-disk.ts")};
@@ -59,4 +60,66 @@ test("a power loss changes the boot id, and the bytes that survive it are durabl
   expect(run(code)).not.toBe(bootId);
   machine.losePower(() => 0);
   expect(contents()).toEqual({ log: "a" });
+});
+
+const PREWRITTEN = `
+  const file = await append("ring", "........");
+  await file.sync();
+  const bytes = (text) => [Buffer.from(text)];`;
+
+test("a power loss reverts the overwrites that no fsync has covered, in whatever way they were written", () => {
+  run(`${PREWRITTEN}
+    await file.write(bytes("aaa"), 0);
+    await file.sync();
+    await file.write(bytes("bbb"), 2);
+    file.writeNow(bytes("ccc"), 3);
+    file.writeNow([...bytes("dd"), ...bytes("dd")], 6);`);
+  expect(machine.losePower(() => 0)).toMatchObject([{ revertedBytes: 8, droppedBytes: 2 }]);
+  expect(contents()).toEqual({ ring: "aaa....." });
+});
+
+test("an fsync does not cover an overwrite that follows its start, and a power loss can tear that overwrite", () => {
+  run(`${PREWRITTEN}
+    const descriptor = fs.openSync("ring", "r+");
+    fs.fdatasync(descriptor, () => {});
+    fs.writevSync(descriptor, bytes("aaa"), 0);`);
+  machine.losePower(() => 1);
+  expect(contents()).toEqual({ ring: "a......." });
+});
+
+test("an fsync covers the overwrites of an earlier process, even if that process never saw them complete", () => {
+  run(`${PREWRITTEN} fs.writev(fs.openSync("ring", "r+"), bytes("aaa"), 0, () => {}); process.exit();`);
+  run(`await (await disk.open("ring")).sync();`);
+  expect(machine.losePower(() => 0)).toEqual([]);
+});
+
+test("overwritten bytes do not return after a truncation", () => {
+  run(`${PREWRITTEN}
+    await file.write(bytes("aaaa"), 0);
+    await file.truncate(2);
+    await append("ring", "bbbb");`);
+  machine.losePower((unsyncedBytes) => (unsyncedBytes === 4 ? 4 : 0));
+  expect(contents()).toEqual({ ring: "..bbbb" });
+});
+
+test("a write with O_DSYNC makes its own bytes durable, and no others", () => {
+  run(`${PREWRITTEN}
+    await file.write(bytes("aaaa"), 0);
+    const descriptor = fs.openSync("ring", fs.constants.O_RDWR | fs.constants.O_DSYNC);
+    fs.writevSync(descriptor, bytes("bb"), 1);
+    fs.writev(descriptor, bytes("cc"), 7, () => {});`);
+  machine.losePower(() => 0);
+  expect(contents()).toEqual({ ring: ".bb....cc" });
+});
+
+test("while flushes stall, a write that is acknowledged before its fsync is lost", () => {
+  run(PREWRITTEN);
+  machine.stallFlushes();
+  const output = run(`
+    const file = await disk.open("ring");
+    await file.write([Buffer.from("aaa")], 0);
+    file.sync().then(() => console.log("flushed"));
+    console.log("acknowledged");`);
+  machine.losePower(() => 0);
+  expect([output, contents()]).toEqual(["acknowledged\n", { ring: "........" }]);
 });

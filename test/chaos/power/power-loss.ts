@@ -54,8 +54,11 @@ export class PowerLoss {
     await Promise.all(ids.map((id) => brokers[id]!.stop("SIGKILL")));
     const writtenBack = (unsyncedBytes: number): number =>
       random.chance(TORN_SHARE) ? random.below(unsyncedBytes) : 0;
-    for (const { file, keptBytes, droppedBytes } of ids.flatMap((id) => machines[id]!.losePower(writtenBack))) {
-      this.#cluster.note(`power loss dropped ${droppedBytes} bytes after byte ${keptBytes} of ${file}`);
+    for (const lost of ids.flatMap((id) => machines[id]!.losePower(writtenBack))) {
+      const { file, keptBytes, droppedBytes, revertedBytes } = lost;
+      this.#cluster.note(
+        `power loss reverted ${revertedBytes} bytes of ${file}, and dropped ${droppedBytes} after byte ${keptBytes}`,
+      );
       if (kindOf(file) === ".log") this.droppedSegmentBytes += droppedBytes;
     }
   }
