@@ -175,6 +175,10 @@ chaos: setup ## Run histories with damage, network partitions and power loss (MI
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/main.ts --minutes $(or $(MINUTES),2) $(GIVEN_SEED) \
 		$(if $(STORE),--store)
 
+.PHONY: chaos-wal
+chaos-wal: setup ## Test power losses and a rollback with a write-ahead log (S=rollback, SEED=n, ARGS=...; needs Go)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/wal/main.ts $(GIVEN_SEED) $(ARGS) $(S)
+
 .PHONY: degraded
 degraded: setup ## Check that service returns while a broker or node is degraded (S="disk-2s flaps"; ARGS=--kafka)
 	@$(NODE) test/chaos/degraded/main.ts $(ARGS) $(S)

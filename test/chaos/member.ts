@@ -45,9 +45,10 @@ export class Member {
     return this.#child?.pid ?? null;
   }
 
-  start(): void {
+  /** @param command  replaces the member's own command until the next start. */
+  start(command = this.options.command): void {
     const { name, logFile, note, onFailure } = this.options;
-    const { file, args, env } = tiedToThisProcess(this.options.command);
+    const { file, args, env } = tiedToThisProcess(command);
     const child = spawnLogged({ file, args }, logFile, { env: { ...process.env, ...env }, detached: true });
     note(`${name} started with pid ${child.pid}`);
     this.#child = child;

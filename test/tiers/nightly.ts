@@ -66,6 +66,7 @@ const seededParts = (SEED: number): readonly Suite[] => [
       { target: "histories", variables: { SEED } },
       { target: "chaos", variables: { SEED } },
       { target: "chaos", label: "object store", variables: { SEED, STORE: 1 } },
+      { target: "chaos-wal", variables: { SEED } },
       { target: "test", label: "Garage", variables: { T: "test/object-store", TIDEMARK_TEST_STORE: "garage" } },
       { target: "conformance-outage" },
       { target: "client-state" },

@@ -1,0 +1,72 @@
+/*
+ * node test/chaos/wal/main.ts [--seed N] [--from COMMIT] [SCENARIO...]
+ * Power losses and rollbacks of real brokers that use their write-ahead logs. Exit code 1 on a failure; data and logs
+ * stay in .cache/chaos/ then.
+ */
+import { randomInt } from "node:crypto";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import path from "node:path";
+import { parseArgs } from "node:util";
+import { releasedCheckout } from "#testing/checkout.ts";
+import { franzGo } from "../../harness/clients/installers.ts";
+import { cleanUpAtExit } from "../../harness/exit.ts";
+import { print } from "../../harness/histories/workload.ts";
+import { SeededRandom } from "../../harness/random.ts";
+import { root } from "../../harness/root.ts";
+import { tiedToThisProcess } from "../member.ts";
+import { catchEarlyAcknowledgement, survivePowerLosses } from "./power-losses.ts";
+import { rollBack } from "./rollback.ts";
+import { SyncedCluster, type SyncedOptions } from "./synced-cluster.ts";
+
+const LAST_WITHOUT_WAL = "4770da8";
+
+interface Scenario extends Omit<SyncedOptions, "directory"> {
+  readonly play: (synced: SyncedCluster) => Promise<void>;
+}
+
+function scenariosOf({ seed, release }: { seed: number; release: string }): Map<string, Scenario> {
+  const losePower = async (synced: SyncedCluster): Promise<void> => {
+    const client = await franzGo();
+    if (!client.ok) throw new Error(`the client needs Go: ${client.reason}`);
+    await survivePowerLosses(synced, {
+      client: tiedToThisProcess(client.command),
+      random: new SeededRandom(seed, "wal"),
+    });
+  };
+  return new Map<string, Scenario>([
+    ["injected-bug", { brokerCount: 1, preloads: ["early-acknowledgement.ts"], play: catchEarlyAcknowledgement }],
+    ["three-brokers", { brokerCount: 3, play: losePower }],
+    ["one-broker", { brokerCount: 1, play: losePower }],
+    ["rollback", { brokerCount: 1, play: (synced) => rollBack(synced, releasedCheckout(release)) }],
+  ]);
+}
+
+async function main(): Promise<void> {
+  const options = { seed: { type: "string" }, from: { type: "string", default: LAST_WITHOUT_WAL } } as const;
+  const { values, positionals } = parseArgs({ options, allowPositionals: true });
+  const seed = Number(values.seed ?? randomInt(2 ** 31));
+  if (!Number.isSafeInteger(seed)) throw new Error("SEED must be an integer");
+  const scenarios = scenariosOf({ seed, release: values.from });
+  const all = [...scenarios.keys()];
+  if (!positionals.every((name) => scenarios.has(name))) throw new Error(`S must be among ${all.join(", ")}`);
+
+  const runs = path.join(root, ".cache", "chaos");
+  mkdirSync(runs, { recursive: true });
+  const directory = mkdtempSync(path.join(runs, `wal-${seed}-`));
+  for (const name of positionals.length > 0 ? positionals : all) {
+    print(`chaos-wal: ${name}, seed ${seed}, in ${directory}`);
+    const { play, ...cluster } = scenarios.get(name)!;
+    await SyncedCluster.run({ ...cluster, directory: path.join(directory, name) }, play);
+  }
+  rmSync(directory, { recursive: true });
+  print("chaos-wal: passed");
+}
+
+cleanUpAtExit();
+try {
+  await main();
+  process.exit(0);
+} catch (error) {
+  print(`chaos-wal: FAILED: ${Error.isError(error) ? error.message : String(error)}`);
+  process.exit(1);
+}

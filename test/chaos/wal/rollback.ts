@@ -1,0 +1,99 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer } from "node:net";
+import path from "node:path";
+import { partitionKey } from "#base/ids.ts";
+import type { PartitionName, Registration } from "#contract/control.ts";
+import { until } from "#testing/until.ts";
+import { print } from "../../harness/histories/workload.ts";
+import type { ChaosCluster } from "../cluster.ts";
+import type { Member } from "../member.ts";
+import { BUSY_PARTITIONS, BUSY_TOPIC } from "./ledger-load.ts";
+import { intactReplaysOf, walFileIdsOf, walMembersOf } from "./stored-wal.ts";
+import type { SyncedCluster } from "./synced-cluster.ts";
+
+/** Synced, but not written while the write-ahead log exists. */
+const IDLE_TOPIC = "idle";
+const IDLE_PARTITIONS = 4;
+
+const keysOf = (partitions: readonly PartitionName[]): string[] => partitions.map(partitionKey).sort();
+
+/** Runs the broker of `checkout` during `work`. Returns the partitions that its registration reports as incomplete. */
+async function runReleased(cluster: ChaosCluster, checkout: string, work: () => Promise<void>): Promise<string[]> {
+  const broker = cluster.brokers[0]!;
+  let sent = "";
+  const proxy = createServer((fromBroker) => {
+    const toController = connect(cluster.controller.options.http);
+    fromBroker.on("data", (bytes: Buffer) => (sent += bytes.toString()));
+    fromBroker.on("error", () => toController.destroy()).pipe(toController);
+    toController.on("error", () => fromBroker.destroy()).pipe(fromBroker);
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  const { command, directory } = broker.options;
+  const options = JSON.parse(readFileSync(command.args.at(-1)!, "utf8")) as object;
+  const controller = { host: "127.0.0.1", port: (proxy.address() as AddressInfo).port };
+  const optionsFile = `${directory}.released.json`;
+  writeFileSync(optionsFile, JSON.stringify({ ...options, controller }));
+  broker.start({ ...command, args: command.args.toSpliced(-2, 2, path.join(checkout, "broker/main.ts"), optionsFile) });
+  await cluster.untilHealthy();
+  await work();
+  await broker.stop("SIGTERM");
+  proxy.close();
+  const registration = sent.split("\n").find((line) => line.includes('"cleanStopOf"'));
+  return keysOf((JSON.parse(registration!) as Registration).damaged);
+}
+
+/** Rolls the only broker back to the release in `checkout`, after a clean shutdown and after a power loss. */
+export async function rollBack(synced: SyncedCluster, checkout: string): Promise<void> {
+  const { cluster, load } = synced;
+  const broker = cluster.brokers[0]!;
+  const expectAllRecords = async (): Promise<void> =>
+    assert.equal((await load.unreadable()).length, 0, "records are lost");
+  await synced.createTopic(IDLE_TOPIC, IDLE_PARTITIONS);
+  await cluster.write(IDLE_TOPIC, { values: ["a", "b", "c", "d"], partitions: IDLE_PARTITIONS });
+
+  await load.during(() => synced.untilWalIsUsed().then(() => broker.stop("SIGTERM")));
+  assert.deepEqual(await runReleased(cluster, checkout, expectAllRecords), []);
+  print(`after a clean shutdown: no partition reported, ${load.acknowledged.size} acknowledged records read`);
+
+  const losePower = async (): Promise<void> => {
+    await synced.startBrokers();
+    await load.during(() =>
+      synced.untilWalIsUsed().then(() => synced.losePower({ stalls: false, writtenBack: () => 0 })),
+    );
+    assert(load.absentFromSegments().length > 0, "the segments had every acknowledged record, so nothing was tested");
+  };
+  await losePower();
+  await synced.startBrokers();
+  await broker.stop("SIGTERM");
+  assert.deepEqual(await runReleased(cluster, checkout, expectAllRecords), []);
+  print("after a power loss, a replay and a clean shutdown: no partition reported, every acknowledged record read");
+
+  await losePower();
+  const members = walMembersOf(broker);
+  assert.deepEqual(new Set(members.map(({ folder }) => folder.split("-")[0])), new Set([BUSY_TOPIC]));
+  const absent = load.absentFromSegments();
+  for (const name of absent) load.acknowledged.delete(name);
+  // The new records take the offsets and file positions of the live entries, so a later replay would destroy them.
+  const overwrite = (): Promise<void> => load.during(() => synced.untilAcknowledged(2 * absent.length));
+  assert.deepEqual(await runReleased(cluster, checkout, overwrite), keysOf(members));
+  print(`after a power loss: exactly the ${BUSY_PARTITIONS} partitions of the write-ahead log reported`);
+
+  const replays = intactReplaysOf(broker);
+  await synced.startBrokers();
+  await expectAllRecords();
+  assert.deepEqual([intactReplaysOf(broker), walFileIdsOf(broker)], [replays, []]);
+  assert.deepEqual(load.absentFromSegments(), []);
+  await until("the records that were not replayed are set aside", () => areSetAside(broker, absent), {
+    retriesErrors: true,
+  });
+  print(`after the next upgrade: nothing replayed, ${absent.length} records set aside`);
+}
+
+function areSetAside({ options: { directory } }: Member, records: readonly string[]): boolean {
+  const names = readdirSync(directory, { recursive: true, encoding: "utf8" });
+  const segments = names.filter((name) => name.startsWith("set-aside.") && name.endsWith(".log"));
+  const text = segments.map((name) => readFileSync(path.join(directory, name), "latin1")).join("");
+  return records.every((record) => text.includes(`${record}.`));
+}

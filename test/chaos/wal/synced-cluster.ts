@@ -1,0 +1,103 @@
+import { mkdirSync } from "node:fs";
+import path from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { until } from "#testing/until.ts";
+import { CONFIG, LIVENESS } from "../../harness/histories/workload.ts";
+import type { Command } from "../../harness/program.ts";
+import { makeTopic } from "../../harness/systems/system.ts";
+import { ChaosCluster } from "../cluster.ts";
+import type { Member } from "../member.ts";
+import type { LostBytes, WrittenBack } from "../power/machine.ts";
+import { BUSY_PARTITIONS, BUSY_TOPIC, LedgerLoad } from "./ledger-load.ts";
+import { walMembersOf } from "./stored-wal.ts";
+
+/** Enough for an acknowledgement that does not wait for its flush to reach the producer. */
+const STALL_MS = 1000;
+/** Acknowledged after every partition has joined the write-ahead log. */
+const LOGGED_RECORDS_MIN = 20 * BUSY_PARTITIONS;
+
+export interface SyncedOptions {
+  readonly directory: string;
+  readonly brokerCount: number;
+  /** Further modules of this directory that the brokers load. */
+  readonly preloads?: readonly string[];
+}
+
+/** A cluster whose producers keep so many synced partitions busy that the brokers use their write-ahead logs. */
+export class SyncedCluster {
+  readonly cluster: ChaosCluster;
+  readonly load: LedgerLoad;
+  readonly #preloads: readonly string[];
+
+  /** Runs `scenario` on a new cluster, and kills the cluster afterwards. */
+  static async run(options: SyncedOptions, scenario: (synced: SyncedCluster) => Promise<void>): Promise<void> {
+    const { directory, brokerCount, preloads = [] } = options;
+    mkdirSync(directory);
+    const config = { ...CONFIG, "offsets.topic.replication.factor": String(brokerCount) };
+    const cluster = await ChaosCluster.create({ directory, brokerCount, islands: null, store: null, config });
+    const synced = new SyncedCluster(cluster, ["small-volume.ts", ...preloads]);
+    const play = async (): Promise<void> => {
+      cluster.controller.start();
+      await synced.startBrokers();
+      await synced.createTopic(BUSY_TOPIC, BUSY_PARTITIONS);
+      await scenario(synced);
+    };
+    try {
+      await Promise.race([play(), cluster.whenFailed]);
+    } finally {
+      await Promise.all(cluster.members.map((member) => member.stop("SIGKILL")));
+    }
+  }
+
+  private constructor(cluster: ChaosCluster, preloads: readonly string[]) {
+    this.cluster = cluster;
+    this.load = new LedgerLoad(cluster);
+    this.#preloads = preloads;
+  }
+
+  createTopic(name: string, partitions: number): Promise<void> {
+    const { addresses } = this.cluster;
+    const config = { "flush.messages": "1" };
+    return makeTopic(addresses[0]!, { name, partitions, replicas: addresses.length, config });
+  }
+
+  async startBrokers(): Promise<void> {
+    for (const broker of this.cluster.brokers) broker.start(this.#commandOf(broker));
+    await this.cluster.untilHealthy();
+  }
+
+  /** The last two arguments are the program and its options. */
+  #commandOf({ options: { command } }: Member): Command {
+    const imports = this.#preloads.flatMap((name) => ["--import", path.join(import.meta.dirname, name)]);
+    return { ...command, args: command.args.toSpliced(-2, 0, ...imports) };
+  }
+
+  /** The load must be running. */
+  async untilWalIsUsed(): Promise<void> {
+    const hasAllPartitions = (broker: Member): boolean =>
+      walMembersOf(broker).filter(({ folder }) => folder.startsWith(BUSY_TOPIC)).length === BUSY_PARTITIONS;
+    await until(
+      "every partition uses the write-ahead log",
+      () => this.cluster.brokers.every(hasAllPartitions),
+      LIVENESS,
+    );
+    await this.untilAcknowledged(LOGGED_RECORDS_MIN);
+  }
+
+  async untilAcknowledged(moreRecords: number): Promise<void> {
+    const { acknowledged } = this.load;
+    const count = acknowledged.size + moreRecords;
+    await until("records are acknowledged", () => acknowledged.size >= count, LIVENESS);
+  }
+
+  /** On all brokers at once. */
+  async losePower({ stalls, writtenBack }: { stalls: boolean; writtenBack: WrittenBack }): Promise<LostBytes[]> {
+    const { brokers, machines } = this.cluster;
+    if (stalls) {
+      for (const machine of machines) machine.stallFlushes();
+      await sleep(STALL_MS);
+    }
+    await Promise.all(brokers.map((broker) => broker.stop("SIGKILL")));
+    return machines.flatMap((machine) => machine.losePower(writtenBack));
+  }
+}
