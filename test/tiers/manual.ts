@@ -33,6 +33,7 @@ export const manualTargets: Readonly<Record<string, readonly string[]>> = {
     "bench-schemas",
     "bench-sizing",
     "bench-start",
+    "bench-synced",
     "bench-tiering",
   ],
 };
