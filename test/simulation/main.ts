@@ -9,12 +9,13 @@ import { describeThresholds, lowerThresholds, takeThresholdCounts } from "./thre
 
 /*
  * node test/simulation/main.ts --seed N[,N…] [--seeds M] [--plant NAME] [--trace]
- *   [--with copiers|members|sharers|compaction|damage|tiering|backup|outages|healing|schemas|mirror|degradation]
+ *   [--with copiers|members|sharers|compaction|damage|tiering|backup|outages|healing|schemas|mirror|wal|degradation]
  * Runs M seeds from each N on; exit code 1 when one of them breaks an invariant. The same seed always runs the same.
  * `--with` skips the seeds that have no such clients; `--with damage` runs every seed in its dense form, and
  * `--with tiering` with an object store, and `--with backup` with backup and restores. `--with outages` takes all
  * brokers down repeatedly, and `--with healing` loses some for good. `--with schemas` adds the schema registry,
- * and `--with mirror` a mirrored topic. Repeat the option to combine modes.
+ * `--with mirror` a mirrored topic, and `--with wal` a small write-ahead log and power losses.
+ * Repeat the option to combine modes.
  * `--with degradation` has one lasting fault instead of random faults, and cannot be combined.
  * `--with small-thresholds` lowers the sizes at which the product changes its behaviour.
  * `--keep-going` continues after a failure, and lists the failing seeds at the end.
@@ -62,7 +63,8 @@ function formOf(needs: readonly string[], { hasPlant }: { readonly hasPlant: boo
   const hasHealing = needs.includes("healing");
   const hasSchemas = needs.includes("schemas");
   const hasMirror = needs.includes("mirror");
-  const isOrdinary = !hasPlant && !isTiered && !hasOutages && !hasHealing && !hasSchemas && !hasMirror;
+  const hasWal = needs.includes("wal");
+  const isOrdinary = !hasPlant && !isTiered && !hasOutages && !hasHealing && !hasSchemas && !hasMirror && !hasWal;
   const damageFocus = needs.find(isDamageFocus);
   return {
     damageFocus,
@@ -73,6 +75,7 @@ function formOf(needs: readonly string[], { hasPlant }: { readonly hasPlant: boo
     hasHealing,
     hasSchemas,
     hasMirror,
+    hasWal,
     hasDegradation: needs.includes("degradation"),
     hasDelayedAcks: needs.includes("delayed-acks"),
     hasStaleCoordinators: needs.includes("stale-coordinators"),

@@ -27,6 +27,8 @@ import { seedsWithoutLateDelivery } from "./seeds.ts";
 import { SimulatedSharers } from "./sharers.ts";
 import { SimulatedTiering } from "./tiering/simulated-tiering.ts";
 import { TopicChanges } from "./topic-changes.ts";
+import { PowerLosses } from "./wal/power-losses.ts";
+import { setWalLimits } from "./wal/wal-plan.ts";
 import { SimulatedClient, type TopicPlan } from "./workload.ts";
 import { type Bug, SimulatedCluster } from "./world/cluster.ts";
 import { SimulatedNetwork } from "./world/network.ts";
@@ -102,9 +104,11 @@ export class Run {
   readonly #schemas: SimulatedSchemas | null;
   /** Null: no topic is mirrored. */
   readonly #mirror: SimulatedMirror | null;
+  /** Null: no power loss aims at a write-ahead log. */
+  readonly #powerLosses: PowerLosses | null;
   /** Null: what a closed connection has not delivered is lost. */
   readonly #lateDelivery: LateDelivery | null;
-  /** False in half of the runs with outages or healing, which then have only their own faults. */
+  /** False in half of the runs with outages, healing or a write-ahead log, which then have only their own faults. */
   readonly #hasFaults: boolean;
   readonly #plan: RunPlan;
   readonly #least: typeof ORDINARY;
@@ -114,7 +118,10 @@ export class Run {
     this.#seed = seed;
     const random = new SeededRandom(seed, "run");
     this.#plan = options.hasDegradation ? degradedRunPlanOf(seed, random) : planOf(random.split("plan"), options);
-    const hasOwnFaults = options.hasOutages === true || options.hasHealing === true || options.hasDegradation === true;
+    setWalLimits(this.#plan.wal);
+    const hasOwnFaults = [options.hasOutages, options.hasHealing, options.hasDegradation, options.hasWal].includes(
+      true,
+    );
     const isShort = options.isTiered || options.hasSchemas === true || options.hasMirror === true;
     this.#least = options.damage === "dense" || hasOwnFaults ? DENSE : isShort ? TIERED : ORDINARY;
     const scheduler = new Scheduler(random.split("scheduler"));
@@ -155,6 +162,7 @@ export class Run {
     );
     const ofOutages = { client: this.#client, variant: this.#plan.outageVariant };
     this.#outages = options.hasOutages ? new Outages(this.#cluster, ofOutages, random.split("outages")) : null;
+    this.#powerLosses = this.#plan.wal && new PowerLosses(this.#cluster, this.#plan.wal, random.split("power losses"));
     this.#hasFaults = !hasOwnFaults || random.split("other faults").chance(0.5);
     const late = random.split("late delivery");
     const keepsSchedule = this.#plan.damage !== null && seedsWithoutLateDelivery.has(seed);
@@ -226,6 +234,7 @@ export class Run {
       if (this.#hasFaults) this.#demotions.start();
       this.#lateDelivery?.start();
       this.#outages?.start();
+      this.#powerLosses?.start();
       this.#healing?.start();
       this.#damage?.start();
       this.#tiering?.start(this.#plan.workload.topics[0] as TopicPlan);
@@ -270,6 +279,7 @@ export class Run {
     this.#tiering?.stop();
     this.#backup?.stop();
     this.#outages?.stop();
+    this.#powerLosses?.stop();
     this.#lateDelivery?.stop();
     this.#faults.stop();
     this.#demotions.stop();

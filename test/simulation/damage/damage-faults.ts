@@ -5,6 +5,9 @@ import { recoveryKeepsSyncedBatches, syncedAmong } from "../oracle/invariant-10-
 import { holdersOf } from "../oracle/ledger-evidence.ts";
 import type { MirroredBatch } from "../oracle/mirrored-batch.ts";
 import { isLog, type ReplicaMirror } from "../oracle/replica-mirror.ts";
+import { isWal, walFilesOf } from "../oracle/wal-entries.ts";
+import { cyclePower } from "../wal/power-losses.ts";
+import { entriesDestroyedBy, erasesLastCommits, flipEntryBit } from "../wal/wal-damage.ts";
 import type { SimulatedClient } from "../workload.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
 import type { Operation } from "../world/disk.ts";
@@ -118,7 +121,13 @@ export class DamageFaults {
     const isIntact = this.#mirrorsOn(slot).every(
       ({ batches, folder }) => hasTopicIdFile(slot.volume, folder.name) && batches.every((batch) => batch.isIntact),
     );
-    if (isIntact && !hasDamage(slot.volume.root)) this.#images.set(slot, imageOf(slot.volume.root));
+    if (!isIntact || hasDamage(slot.volume.root) || this.#awaitsReplay(slot)) return;
+    this.#images.set(slot, imageOf(slot.volume.root));
+  }
+
+  /** The checks of an older copy of the data directory see only the records in segments. */
+  #awaitsReplay({ id }: BrokerSlot): boolean {
+    return this.#partitions.some(({ onlyInWal }) => onlyInWal.has(id));
   }
 
   #count(slot: BrokerSlot, what: string): void {
@@ -169,6 +178,36 @@ export class DamageFaults {
     });
   }
 
+  /** Only a replay reads the write-ahead log, so a power loss mostly follows. */
+  protected walFile(slot: BrokerSlot): void {
+    const [cluster, random] = [this.#cluster, this.#random];
+    const files = walFilesOf(slot.volume);
+    if (files.length === 0) return;
+    const file = random.pick(files);
+    const fault = random.chance(0.5) ? flipEntryBit(random, slot.volume, file) : null;
+    if (fault === null) this.#damageFile(slot, file, null);
+    else this.#damageWal(slot, file, fault);
+    if (!file.isDamaged && !file.isLost) return;
+    const next = random.pick(["all", "one", "crash", "nothing"]);
+    if (next === "crash") this.#whileStopped(slot, () => {});
+    else if (next !== "nothing") cyclePower(cluster, next === "all" ? cluster.brokers : [slot], random);
+  }
+
+  #damageWal(slot: BrokerSlot, file: FileNode, fault: FileFault): void {
+    const { oracle } = this.#cluster;
+    if (erasesLastCommits(slot.volume, file, fault)) return void oracle.facts.counters.undetectableFaults++;
+    if (!this.#model.admitToWal(slot.id, entriesDestroyedBy(slot.volume, file, fault))) return;
+    oracle.facts.counters.walFaults++;
+    oracle.stateDamaged(slot.id);
+    this.#apply(slot, file, fault);
+  }
+
+  protected failWal(slot: BrokerSlot): void {
+    const operation = this.#random.pick(["write", "sync"] as const);
+    this.#count(slot, `the next ${operation} of a write-ahead log fails`);
+    slot.device.errors.push({ operation, matches: isWal });
+  }
+
   #damageAnyFile(slot: BrokerSlot, mirror: ReplicaMirror | null, isWanted: (name: string) => boolean): void {
     const files = mirror === null ? [] : filesIn(mirror.folder).filter(({ name }) => isWanted(name));
     if (files.length === 0) return;
@@ -192,6 +231,7 @@ export class DamageFaults {
       other: random.pick([file, ...others.filter((other) => isLog(other.name) && other.sizeBytes > 0)]),
       olderCopy: isOwn ? olderCopy : null,
     });
+    if (isWal(file)) return this.#damageWal(slot, file, fault);
     if (!keepsTopicIds(slot.volume, file, mirror)) return;
     const contentAfter = (one: FileNode): Uint8Array | null => (one === file ? fault.content : one.content);
     const isRevert = olderCopy !== null && fault.content === olderCopy;
@@ -266,7 +306,7 @@ export class DamageFaults {
   protected revertVolume(slot: BrokerSlot): void {
     this.#whileStopped(slot, () => {
       const image = this.#images.get(slot);
-      if (image === undefined) return;
+      if (image === undefined || this.#awaitsReplay(slot)) return;
       const copies = this.#mirrorsOn(slot).map((mirror) => ({ mirror, copy: folderIn(image, mirror.folder.name) }));
       if (copies.some(({ mirror, copy }) => copy !== null && !isPartOf(copy, mirror))) return;
       const faults = copies.map(({ mirror, copy }) => ({

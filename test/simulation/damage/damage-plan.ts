@@ -18,6 +18,9 @@ const kindWeights = {
   damageSyncedEverywhere: 3,
 } as const;
 
+/** Added in seeds with a write-ahead log. */
+const walKindWeights = { walFile: 12, failWal: 2 } as const;
+
 const fileFaultWeights: Readonly<Record<Exclude<FileFaultName, "flipEpoch">, number>> = {
   flipBit: 5,
   zeroBlock: 1,
@@ -36,7 +39,7 @@ export interface DamagePlan {
   /** Mean time between two faults. */
   readonly intervalMs: number;
   /** Each entry is equally likely. */
-  readonly kinds: readonly (keyof typeof kindWeights)[];
+  readonly kinds: readonly (keyof typeof kindWeights | keyof typeof walKindWeights)[];
   readonly fileFaults: readonly FileFaultName[];
   /** When all copies of a batch of `topic` are destroyed, from the first fault on; null: never. */
   readonly destroysAtMs: number | null;
@@ -73,13 +76,14 @@ export function damagePlanOf(
     isDense: boolean;
     mayDestroy: boolean;
     focus: DamageFocus | undefined;
+    hasWal: boolean;
   },
 ): DamagePlan {
   what.config["log.scrub.interval.ms"] = String(random.pick([3000, 10_000]));
   if (what.focus === "synced-damage") what.config["log.unsynced.max.age.ms"] = "1000";
   return {
     intervalMs: random.pick(what.isDense ? [300, 600, 1200] : [1000, 2500]),
-    kinds: weighted(random, kindWeights),
+    kinds: [...weighted(random, kindWeights), ...(what.hasWal ? weighted(random, walKindWeights) : [])],
     fileFaults: weighted(random, fileFaultWeights),
     destroysAtMs: what.mayDestroy && random.chance(DESTROYING_SHARE) ? random.between(3000, 10_000) : null,
     topic: what.topic,

@@ -6,6 +6,7 @@ import type { Facts, PartitionFacts } from "../oracle/facts.ts";
 import { batchCandidates, validBatchAt } from "../oracle/file-mirror.ts";
 import type { MirroredBatch } from "../oracle/mirrored-batch.ts";
 import { isLog, isSwap, type ReplicaMirror } from "../oracle/replica-mirror.ts";
+import type { WalEntry } from "../oracle/wal-entries.ts";
 import { FileNode } from "../world/disk-nodes.ts";
 import type { BrokerSlot } from "../world/hosts.ts";
 import type { Volume } from "../world/volume.ts";
@@ -124,17 +125,44 @@ export class FaultModel {
         this.#facts.counters.undetectableFaults++;
         return false;
       }
-      for (const { baseOffset, count, leaderEpoch } of destroyedBy(fault)) {
-        for (let offset = baseOffset; offset < baseOffset + count; offset++) {
-          const keeper = this.#keeperOf(mirror, { offset, leaderEpoch });
-          if (keeper === undefined) return false;
-          keepers.add(keeper);
-        }
-      }
+      // A replay needs the segment that its entries continue.
+      const onlyInWal = this.#partitionOf(mirror).onlyInWal.get(mirror.broker) ?? [];
+      if (!this.#addKeepers(keepers, mirror, [...destroyedBy(fault), ...onlyInWal])) return false;
     }
-    for (const { broker, folder } of keepers) this.#brokers[broker]?.volume.writeBack(folder);
+    this.#writeBack(keepers);
     for (const fault of faults) this.record(fault);
     return true;
+  }
+
+  /**
+   * Whether a fault may destroy these entries of a write-ahead log. The oracle excuses nothing for it: a replica that
+   * then loses their records must report that it is incomplete.
+   */
+  admitToWal(broker: number, destroyed: readonly WalEntry[]): boolean {
+    const keepers = new Set<ReplicaMirror>();
+    for (const { member, batches } of destroyed) {
+      const { isDeleted, mirrors } = this.#facts.partition(member.topicId, member.partition);
+      const mirror = mirrors.get(broker);
+      if (mirror !== undefined && !isDeleted && !this.#addKeepers(keepers, mirror, batches)) return false;
+    }
+    this.#writeBack(keepers);
+    return true;
+  }
+
+  /** False if a record of these batches has no keeper. */
+  #addKeepers(keepers: Set<ReplicaMirror>, damaged: ReplicaMirror, batches: readonly MirroredBatch[]): boolean {
+    for (const { baseOffset, count, leaderEpoch } of batches) {
+      for (let offset = baseOffset; offset < baseOffset + count; offset++) {
+        const keeper = this.#keeperOf(damaged, { offset, leaderEpoch });
+        if (keeper === undefined) return false;
+        keepers.add(keeper);
+      }
+    }
+    return true;
+  }
+
+  #writeBack(keepers: ReadonlySet<ReplicaMirror>): void {
+    for (const { broker, folder } of keepers) this.#brokers[broker]?.volume.writeBack(folder);
   }
 
   /** Tells the oracle what a fault destroys, whether or not a copy remains. */

@@ -66,5 +66,6 @@ export function degradedRunPlanOf(seed: number, random: SeededRandom): RunPlan {
     healing: null,
     mirror: null,
     outageVariant: null,
+    wal: null,
   };
 }

@@ -46,10 +46,16 @@ export function noteDeletion(partition: PartitionFacts, mirror: ReplicaMirror, f
 /** The brokers whose files hold an intact copy, whether or not they are running or in sync. */
 export function holdersOf(partition: PartitionFacts, record: { offset: number; leaderEpoch: number }): number[] {
   const { offset, leaderEpoch } = record;
-  return [...partition.mirrors.values()]
-    .filter((mirror) => mirror.epochAt(offset) === leaderEpoch && mirror.idAt(offset) !== GONE)
-    .map(({ broker }) => broker)
-    .filter((broker) => !partition.isMissing(broker, offset));
+  const isInSegment = (mirror: ReplicaMirror): boolean =>
+    mirror.epochAt(offset) === leaderEpoch &&
+    mirror.idAt(offset) !== GONE &&
+    !partition.isMissing(mirror.broker, offset);
+  const isInWal = ({ broker }: ReplicaMirror): boolean =>
+    (partition.onlyInWal.get(broker) ?? []).some(
+      (batch) =>
+        batch.leaderEpoch === leaderEpoch && offset >= batch.baseOffset && offset < batch.baseOffset + batch.count,
+    );
+  return [...partition.mirrors.values()].filter((one) => isInSegment(one) || isInWal(one)).map(({ broker }) => broker);
 }
 
 /** The replicas that have the record after a gap, if it directly continues the last epoch of the elected log. */

@@ -10,6 +10,8 @@ import type { FileMirror } from "./file-mirror.ts";
 import { type GoneRecord, isLog, isSwap, ReplicaMirror } from "./replica-mirror.ts";
 import { StrandedCopies } from "./stranded-copies.ts";
 import { UnsyncedAges } from "./unsynced-ages.ts";
+import { isWal } from "./wal-entries.ts";
+import { WalWatch } from "./wal-watch.ts";
 
 export interface VolumeEvents {
   grew(mirror: ReplicaMirror, fromOffset: number): void;
@@ -46,6 +48,7 @@ export class VolumeWatch implements VolumeListener {
   readonly #volume: Volume;
   readonly #events: VolumeEvents;
   readonly #stranded: StrandedCopies;
+  readonly #wal: WalWatch;
   readonly #mirrors = new Map<FolderNode, ReplicaMirror>();
   /** A directory belongs to its topic even after a fault has destroyed its `partition.metadata`. */
   readonly #topicIds = new WeakMap<FolderNode, string>();
@@ -56,10 +59,12 @@ export class VolumeWatch implements VolumeListener {
     this.#volume = what.volume;
     this.#events = events;
     this.#stranded = new StrandedCopies(facts, what.broker);
+    this.#wal = new WalWatch(facts, what);
     this.unsynced = new UnsyncedAges(facts, what.broker);
   }
 
   written(file: FileNode, position: number, length: number): void {
+    if (isWal(file)) return this.#wal.written(file, position, length);
     if (!isLog(file.name) || file.parent === null || file.isLost) return;
     const known = this.#mirrors.get(file.parent);
     const mirror = known ?? this.#mirrorOf(file.parent);
@@ -106,6 +111,7 @@ export class VolumeWatch implements VolumeListener {
       if (![...this.#mirrors.keys()].includes(old.folder)) this.#events.changed(old, old.start, true);
     }
     this.#stranded.reread(this.#volume.root, this.#mirrors.values());
+    this.#wal.changedOutside();
   }
 
   /** A process starts. A high watermark proves a loss only if both of its checkpoints are intact, and agree. */
@@ -114,13 +120,16 @@ export class VolumeWatch implements VolumeListener {
     if (!own || !kafka || this.#facts.damagedBrokers.has(this.#broker)) return;
     const { entries } = decodeCheckpoints(own.content);
     this.#readCheckpoint(kafka, (partition, highWatermark) => {
-      const { folder, end } = partition.mirrors.get(this.#broker)!;
+      const { folder, end: segmentsEnd } = partition.mirrors.get(this.#broker)!;
+      const last = partition.onlyInWal.get(this.#broker)?.at(-1);
+      const end = Math.max(segmentsEnd, last === undefined ? 0 : last.baseOffset + last.count);
       const isAgreed = entries.get(folder.name)?.highWatermark === highWatermark;
       if (isAgreed && end < highWatermark) partition.provenEnds.set(this.#broker, highWatermark);
     });
   }
 
   #rootNameChanged(root: FolderNode, name: string): void {
+    this.#wal.rootNameChanged(name);
     if (name.startsWith("set-aside.")) this.#stranded.check(root, this.#mirrors.values());
     const node = root.entries.get(name);
     if (node instanceof FolderNode) {
@@ -205,6 +214,7 @@ export class VolumeWatch implements VolumeListener {
   }
 
   #grew(mirror: ReplicaMirror, fromOffset: number): void {
+    this.#wal.mirrorGrew(mirror);
     if (mirror.end > fromOffset) this.#events.grew(mirror, fromOffset);
   }
 
