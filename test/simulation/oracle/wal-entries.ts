@@ -1,5 +1,10 @@
 import { batchPositions } from "#protocol/records/record-batch.ts";
-import { CHECKPOINTS_NAME, decodeCheckpoints } from "../../../broker/storage/directory/checkpoint-format.ts";
+import {
+  CHECKPOINTS_NAME,
+  CHECKSUMS_NAME,
+  decodeCheckpoints,
+  decodeChecksums,
+} from "../../../broker/storage/directory/checkpoint-format.ts";
 import type { StoredWalFile, WalMember } from "../../../broker/storage/directory/stored-wal.ts";
 import { logName } from "../../../broker/storage/files/file-names.ts";
 import { commitsIn, entriesOf, walFileIdOf, writeOf } from "../../../broker/storage/wal/commit-format.ts";
@@ -28,10 +33,11 @@ export const walFilesOf = ({ root }: Volume): FileNode[] =>
 
 /** What the newer copy of the checkpoints among these names says about the file. */
 export function listingOf(names: ReadonlyMap<string, Node>, file: FileNode): StoredWalFile | undefined {
-  const headers = [...names].flatMap(([name, node]) => {
-    const isCopy = node instanceof FileNode && name.startsWith(CHECKPOINTS_NAME) && !name.endsWith(".tmp");
-    return (isCopy ? decodeCheckpoints(node.content).header : null) ?? [];
-  });
+  const [main, sums] = [names.get(CHECKPOINTS_NAME), names.get(CHECKSUMS_NAME)];
+  const headers = [
+    main instanceof FileNode ? decodeCheckpoints(main.content).header : null,
+    sums instanceof FileNode ? decodeChecksums(sums.content) : null,
+  ].filter((header) => header !== null);
   const [newest] = headers.sort((one, other) => other.generation - one.generation);
   return newest?.wal?.files.find(({ id }) => id === walFileIdOf(file.name));
 }

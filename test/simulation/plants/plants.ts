@@ -4,6 +4,7 @@ import { healingBugs } from "./healing-plants.ts";
 import type { InjectedBug } from "./injected-bug.ts";
 import { migrationBugs, mirrorBugs } from "./mirror-plants.ts";
 import { schemaBugs } from "./schema-plants.ts";
+import { walBugs } from "./wal-plants.ts";
 
 const inStore = (file: string) => ({ replaces: `operator/adapters/kubernetes/${file}`, program: "./store/main.ts" });
 
@@ -503,4 +504,5 @@ export const injectedBugs: readonly InjectedBug[] = [
   ...schemaBugs,
   ...mirrorBugs,
   ...migrationBugs,
+  ...walBugs,
 ];

@@ -1,3 +1,4 @@
+import type { ReplicaMirror } from "../oracle/replica-mirror.ts";
 import { walFilesOf } from "../oracle/wal-entries.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
 import type { BrokerSlot } from "../world/hosts.ts";
@@ -12,7 +13,7 @@ const isCommitting = ({ volume }: BrokerSlot): boolean => walFilesOf(volume).som
 /** These brokers' machines lose power at once, and return one by one. */
 export function cyclePower(cluster: SimulatedCluster, slots: readonly BrokerSlot[], random: SeededRandom): void {
   const machines = [...new Set(slots.map(({ machine }) => machine))].filter(({ isUp }) => isUp);
-  cluster.powerOff(machines);
+  cluster.powerOff(machines, random.pick([0, 0.3, 0.5, 0.7]));
   for (const machine of machines) {
     const downMs = random.chance(0.1) ? random.between(1000, 3000) : random.between(20, 400);
     cluster.scheduler.after(downMs * 1000, null, () => cluster.powerOn(machine));
@@ -25,6 +26,8 @@ export class PowerLosses {
   readonly #plan: WalPlan;
   readonly #random: SeededRandom;
   #isOver = false;
+  /** Once between two scheduled power losses. */
+  #mayAimAtRewrite = true;
 
   constructor(cluster: SimulatedCluster, plan: WalPlan, random: SeededRandom) {
     this.#cluster = cluster;
@@ -34,6 +37,9 @@ export class PowerLosses {
 
   start(): void {
     for (const { device } of this.#cluster.brokers) device.syncDelayUs = this.#plan.syncDelayUs;
+    const { brokers, oracle } = this.#cluster;
+    const onRewrite = (_partition: unknown, { broker }: ReplicaMirror): void => this.#cutAfterRewrite(brokers[broker]!);
+    oracle.addInvariants([{ mirrorChanged: onRewrite, mirrorCleaned: onRewrite }]);
     this.#next();
   }
 
@@ -55,13 +61,22 @@ export class PowerLosses {
 
   #next(): void {
     const [{ brokers }, random] = [this.#cluster, this.#random];
-    const { intervalMs } = this.#plan;
+    const { intervalMs, syncDelayUs } = this.#plan;
     this.#later(random.between(intervalMs / 2, intervalMs * 1.5), () => {
       const slot = random.pick(brokers);
       const awaitsCommit = random.chance(0.7);
       const isDue = (): boolean => !awaitsCommit || isCommitting(slot);
-      this.#when(isDue, () => this.#later(random.between(0, 3), () => this.#cut(slot)));
+      this.#when(isDue, () => this.#later(random.between(0, syncDelayUs + 500) / 1000, () => this.#cut(slot)));
     });
+  }
+
+  /** An entry that outlives a truncation or a compaction does harm only until its space is reused. */
+  #cutAfterRewrite(slot: BrokerSlot): void {
+    const random = this.#random;
+    const isServing = this.#cluster.oracle.facts.registered.has(slot.id) && walFilesOf(slot.volume).length > 0;
+    if (!this.#mayAimAtRewrite || !isServing || random.chance(0.5)) return;
+    this.#mayAimAtRewrite = false;
+    this.#later(random.pick([5, 50, 200]), () => cyclePower(this.#cluster, [slot], random));
   }
 
   #cut(slot: BrokerSlot): void {
@@ -74,6 +89,7 @@ export class PowerLosses {
       const interrupt = (): void => this.#later(random.between(5, 80), () => cyclePower(cluster, [slot], random));
       this.#when(() => slot.isUp, interrupt);
     }
+    this.#mayAimAtRewrite = true;
     this.#next();
   }
 }

@@ -14,10 +14,11 @@ export interface WalPlan {
 }
 
 export function walPlanOf(random: SeededRandom): WalPlan {
+  const ringBytesMax = random.pick([32, 32, 64, 64, 128, 512]) * KIB;
   return {
     limits: {
-      ringBytesMax: random.pick([64, 128, 256, 512]) * KIB,
-      commitBytesMax: random.pick([4, 8]) * KIB,
+      ringBytesMax,
+      commitBytesMax: Math.min(random.pick([4, 8]) * KIB, ringBytesMax / 8),
       entryBytesMax: random.pick([KIB / 2, 3 * KIB, 3 * KIB]),
       heldBytesMax: random.pick([KIB, 64 * KIB]),
       busyLogsMin: 0,

@@ -51,6 +51,18 @@ test("what was synced survives a loss of power, what was only written does not",
   expect(text(one.volume.file("a.log")?.content)).toBe("safe");
 });
 
+test("a power loss reverts an overwrite that was not synced", async () => {
+  const one = world();
+  const file = await create(one, "ring");
+  await one.settle(file.write([bytes("old old")], 0));
+  await one.settle(one.disk.syncFolder(""));
+  await one.settle(file.write([bytes("new")], 0));
+  await one.settle(file.sync());
+  await one.settle(file.write([bytes("new")], 4));
+  one.volume.losePower({ random: one.random, keptShare: 0 });
+  expect(text(one.volume.file("ring")?.content)).toBe("new old");
+});
+
 test("a loss of power takes or keeps unsynced sectors of 512 bytes one by one", async () => {
   const one = world(7);
   const file = await create(one, "a.log");
