@@ -164,11 +164,7 @@ export class Run {
     this.#outages = options.hasOutages ? new Outages(this.#cluster, ofOutages, random.split("outages")) : null;
     this.#powerLosses = this.#plan.wal && new PowerLosses(this.#cluster, this.#plan.wal, random.split("power losses"));
     this.#hasFaults = !hasOwnFaults || random.split("other faults").chance(0.5);
-    const late = random.split("late delivery");
-    const keepsSchedule = this.#plan.damage !== null && seedsWithoutLateDelivery.has(seed);
-    const mayBeLate = options.lateDelivery === "some" && this.#hasFaults && !keepsSchedule;
-    const isLate = mayBeLate && late.chance(LATE_DELIVERY_SHARE);
-    this.#lateDelivery = isLate || options.lateDelivery === "all" ? new LateDelivery(this.#cluster, late) : null;
+    this.#lateDelivery = this.#newLateDelivery(options, random.split("late delivery"));
     const { damage, tiering, healing, mirror, cluster } = this.#plan;
     const setting = { client: this.#client, hasReassignments: this.#reassignments.isActive || healing !== null };
     this.#healing =
@@ -184,6 +180,13 @@ export class Run {
     const features = { tiering: this.#tiering, schemaIds: this.#schemas?.ids, mirror: this.#mirror };
     const ofBackup = { client: this.#client, plan: this.#plan, ...features };
     this.#backup = this.#plan.backup && new SimulatedBackup(this.#cluster, ofBackup, random.split("backup"));
+  }
+
+  #newLateDelivery({ lateDelivery }: RunForm, random: SeededRandom): LateDelivery | null {
+    const keepsSchedule = this.#plan.damage !== null && seedsWithoutLateDelivery.has(this.#seed);
+    const mayBeLate = lateDelivery === "some" && this.#hasFaults && !keepsSchedule;
+    const isLate = mayBeLate && random.chance(LATE_DELIVERY_SHARE);
+    return isLate || lateDelivery === "all" ? new LateDelivery(this.#cluster, random) : null;
   }
 
   get #nowMs(): number {

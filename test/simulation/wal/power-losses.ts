@@ -20,7 +20,7 @@ export function cyclePower(cluster: SimulatedCluster, slots: readonly BrokerSlot
   }
 }
 
-/** Cuts the power of all brokers or of one, mostly during a commit of a write-ahead log, and sometimes during a replay. */
+/** Cuts the power of all brokers or of one, mostly during a commit, and sometimes during a replay. */
 export class PowerLosses {
   readonly #cluster: SimulatedCluster;
   readonly #plan: WalPlan;
