@@ -53,7 +53,8 @@ export async function replayAtStart(
     noteSynced: (member, endOffset) => {
       const known = folder.checkpointOf(member.folder);
       if (known?.isVerified !== true || known.topicId !== member.topicId) return;
-      const syncedEnd = higherOffset(known.syncedEnd ?? known.recoveryPoint, endOffset);
+      // Not the recovery point: a truncation does not lower it in the checkpoint.
+      const syncedEnd = higherOffset(known.syncedEnd ?? endOffset, endOffset);
       folder.noteCheckpoint(member.folder, { ...known, syncedEnd });
     },
   });

@@ -23,7 +23,7 @@ export class RingMember implements RingWriter {
   readonly log: MemberLog;
   /** Entries of a member that the durable checkpoint does not list would never be replayed. */
   state: "joining" | "writing" | "ending" = "joining";
-  /** The end of the last entry. */
+  /** The end of the last live entry. */
   stagedEnd = FIRST_OFFSET;
   /** Called when its entries have ended. */
   onEnded: (() => void) | null = null;
@@ -63,5 +63,7 @@ export class RingMember implements RingWriter {
   /** The durable checkpoint says that no commit before this one is replayed. */
   forgetBefore(sequence: number): void {
     for (const [segment, last] of this.#segments) if (last < sequence) this.#segments.delete(segment);
+    // A log without entries stays a member when it is truncated, and may never reach its old end again.
+    if (this.#segments.size === 0) this.stagedEnd = FIRST_OFFSET;
   }
 }

@@ -183,7 +183,9 @@ export class Ring {
     await this.#file.sync(URGENT);
     this.listed.lastSequence = sequence;
     const { writers, endOffsets } = batch;
-    for (let at = 0; at < writers.length; at++) writers[at]!.onCommitted(endOffsets[at]!);
+    // If the entries have ended meanwhile, a truncation may have given their offsets to other records.
+    const liveCount = sequence < this.listed.firstSequence ? 0 : writers.length;
+    for (let at = 0; at < liveCount; at++) writers[at]!.onCommitted(endOffsets[at]!);
     writers.length = 0;
     endOffsets.length = 0;
     this.#wake();

@@ -159,6 +159,8 @@ export class WalLink implements MemberLog {
 
   /** Before a segment is changed or removed: a replay would write the old bytes over the new ones. */
   async endEntries(): Promise<void> {
+    // The entries of a failed log stay live, also after they have moved out of the ring.
+    if (this.hasFailed) throw this.#log.failure;
     if (this.#member !== null && this.#member.segments.length > 0) await this.leave();
     else this.bypass();
     await this.#host.saveEndsOf(this.#log.folder.path);

@@ -59,7 +59,7 @@ export class WalRecovery {
     const { disk, listing } = this.#host;
     const listed = new Map(Array.from(listing.files, (file) => [file.id, file]));
     const obsolete: string[] = [];
-    let mustSave = listed.size > 0;
+    let mustSave = false;
     for (const fileId of new Set([...listed.keys(), ...start.fileIds])) {
       const file = listed.get(fileId);
       // A checkpoint that is an older copy would call entries live that have ended.
@@ -70,6 +70,8 @@ export class WalRecovery {
       mustSave ||= isNewer;
     }
     if (mustSave) await listing.save();
+    // On a full disk, `removeUnused` makes room for the checkpoint.
+    else if (listed.size > 0) await unlessFull(listing.save());
     for (const fileId of obsolete) await removeWalFile(disk, fileId);
     for (const file of this.#inherited) {
       if (file.members.size > 0) await this.#tryToEvacuate(file);
@@ -106,7 +108,8 @@ export class WalRecovery {
       listing.end(file, member);
     }
     await this.#tryToKeepEntries(file, withoutSegment);
-    start.noteIncomplete(incomplete);
+    // A later replay of the remaining members reports nothing, and an evacuation hides their damaged entries.
+    start.noteIncomplete([...incomplete, ...file.members.values()]);
     for (const { folder } of incomplete) {
       const problem = `the last records of ${folder} may be missing: this file or a segment is torn or damaged`;
       this.problems.push({ path: walFileName(file.id), problem });

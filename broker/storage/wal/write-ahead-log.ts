@@ -128,7 +128,7 @@ export class WriteAheadLog implements LinkHost {
     const { listing } = this.#host;
     if (await unlessFull(listing.saveEndsOf(folder))) return;
     // A full disk must still admit truncation and deletion. The ring's space makes room for the checkpoint.
-    this.#stopRing();
+    this.#rest();
     await this.#life;
     await listing.saveEndsOf(folder);
   }
@@ -186,7 +186,7 @@ export class WriteAheadLog implements LinkHost {
     listing.files.add(listed);
     this.recovery.inUse = listed;
     this.#ring = ring;
-    if (this.#options === null) ring.stop();
+    if (this.#options === null || clock.monotonic() < this.#restUntilMs) ring.stop();
     else logger.info("created a write-ahead log for the synced partitions", { sizeBytes });
     return ring;
   }
@@ -245,10 +245,15 @@ export class WriteAheadLog implements LinkHost {
     this.#host.logger.info("deleted the write-ahead log");
   }
 
-  #onFailure(error: unknown): undefined {
-    const { clock, logger } = this.#host;
-    this.#restUntilMs = clock.monotonic() + this.limits.lapMsMax;
+  /** Stops the ring, also one that is still being created, and creates none for a while. */
+  #rest(): void {
+    this.#restUntilMs = this.#host.clock.monotonic() + this.limits.lapMsMax;
     this.#stopRing();
+  }
+
+  #onFailure(error: unknown): undefined {
+    const { logger } = this.#host;
+    this.#rest();
     if (isTidemarkError(error)) {
       logger.warn("write-ahead log failed; syncing each partition separately", { why: error.message });
     } else this.#options?.onBug(error);
