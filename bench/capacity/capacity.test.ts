@@ -38,6 +38,12 @@ test.each([0, 9000, 19_000, 21_000, 90_000])("a search from %d ends within a ten
   }
 });
 
+test("a search with a limit for p99 ends below it, and higher sustained rates are still measured", () => {
+  const slow = measured(20_000).map((round) => ({ ...round, isSustained: true, isTooSlow: !round.isSustained }));
+  expect(highestRateOf(slow)?.rate).toBe(20_000);
+  expect(missingStep(slow, { search: true, rates: [30_000], rounds: 1 })).toEqual({ purpose: "latency", rate: 30_000 });
+});
+
 test("the search ends for a system that sustains nothing", () => {
   expect(highestRateOf(measured(1, { estimate: 5000 }))?.rate).toBe(0);
 });

@@ -30,6 +30,8 @@ const LEAD_IN_MS = { overload: 2000, search: 3000, latency: 1000 } as const;
 const OVERLOAD_BACKLOG_RECORDS = 40_000;
 /** After a change of client, the brokers still delete the old topic and write the new topic's checkpoints. */
 const SETTLING_MS = 10_000;
+/** Of one window. Limited volumes are in memory. */
+const VOLUME_RECORDS_MAX = 1_500_000;
 
 export interface Run {
   readonly options: Options;
@@ -48,11 +50,17 @@ const stepOf = ({ result, options }: Run, { system, brokers }: Target, client: C
 const missingClients = (run: Run, target: Target): ClientName[] =>
   run.options.clients.filter((client) => stepOf(run, target, client) !== undefined);
 
+function windowMsOf({ purpose, rate }: Step, { seconds, overload, limits }: Options): number {
+  const windowMs = seconds * (purpose === "overload" && !overload ? 500 : 1000);
+  if (limits === undefined) return windowMs;
+  // The rate that an overloaded system delivers is not known beforehand.
+  return Math.min(windowMs, 1000 * (purpose === "overload" ? METHOD.seconds : Math.ceil(VOLUME_RECORDS_MAX / rate)));
+}
+
 async function measureStep(run: Run, machine: Machine, cluster: Cluster, client: ClientName): Promise<void> {
   const [{ options, result }, { system, brokers }] = [run, cluster];
   const step = stepOf(run, cluster, client)!;
-  const isEstimate = step.purpose === "overload" && !options.overload;
-  const times = { leadInMs: LEAD_IN_MS[step.purpose], windowMs: options.seconds * (isEstimate ? 500 : 1000) };
+  const times = { leadInMs: LEAD_IN_MS[step.purpose], windowMs: windowMsOf(step, options) };
   const load = { ...step, ...times, ...(step.purpose === "overload" ? { backlogMax: OVERLOAD_BACKLOG_RECORDS } : {}) };
   const hasOtherLoad =
     options.limits !== undefined || options.partitions !== PARTITIONS || options.p99Max !== undefined;
