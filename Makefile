@@ -134,6 +134,7 @@ test-properties: setup ## Run the property tests with more seeds than `make test
 		test/operations common/planner/properties broker/storage/repair/compacted-repair test/fuzz/json-schema
 	@$(NODE) test/fuzz/main.ts --seed $(SEED) --inputs 1000
 	@$(NODE) broker/storage/testing/fuzz.ts 200 $(SEED)
+	@$(NODE) broker/log-manager/testing/wal-fuzz.ts 200 $(SEED)
 
 .PHONY: workflows-check
 workflows-check: setup ## Check the GitHub workflows with actionlint (needs micromamba)
