@@ -28,13 +28,30 @@ export function followAdvice(state: State, administrator: Administrator): void {
     if (status.includes(`also delete PVC data-shop-broker-${broker} `) && abandonVolume(world, broker)) {
       deleteClaimAndPod(world, broker);
     }
-    const isAdvised = world.state("Degraded").includes(`replace-broker="${broker}@`);
-    if (isAdvised && abandonVolume(world, broker)) administrator.replaceVolume(broker);
   }
+  endDisplacement(state);
   for (const { name } of unusedClaimsOf(state)) {
     if (status.includes(`${name} belongs to no broker`)) nodes.deleteClaim(ordinalOf(name)!);
   }
   if (isSpreadDisturbed(state)) keepSpread(state, status);
+}
+
+/** Takes the step that Stalled names for a displaced broker. */
+function endDisplacement(state: State): void {
+  const { world } = state;
+  const stalled = world.state("Stalled");
+  const broker = Number(/Broker (\d+) is displaced/.exec(stalled)?.[1]);
+  if (!displacedBrokersOf(state).includes(broker)) return;
+  if (stalled.includes(`delete PVC data-shop-broker-${broker} and its pod`) && abandonVolume(world, broker)) {
+    deleteClaimAndPod(world, broker);
+  }
+  const closedNode = /uncordon node (\w+)/.exec(stalled)?.[1];
+  if (closedNode !== undefined) world.nodes.add([closedNode]);
+  const neighbor = /Delete pod shop-broker-(\d+)/.exec(stalled)?.[1];
+  if (neighbor === undefined) return;
+  world.nodes.deletePod(Number(neighbor));
+  // The pending pod is in the scheduler's queue before the StatefulSet controller recreates the deleted pod.
+  world.nodes.run();
 }
 
 /** Cordons the nodes that would lower the spread, except while a broker needs one for its local volume. */

@@ -320,6 +320,36 @@ test.each<[string, Partial<Setup>, Event[]]>([
       { kind: "evict", broker: 3 },
     ],
   ],
+  [
+    "a new volume on the node of a restarting broker",
+    { brokersPerNode: 2, terminationSeconds: 2 },
+    [
+      loseDisk(2, "annotate"),
+      { kind: "outage", calls: ["get", "apply", "status", "create", "patch", "delete", "list Node"], seconds: 11 },
+      { kind: "quota", resource: "persistentvolumeclaims", spare: 1 },
+      mistypeImage,
+      loseDisk(0, "annotate"),
+    ],
+  ],
+  [
+    "a temporary broker in the place of an evicted broker that has an only copy",
+    { brokersPerNode: 2, terminationSeconds: 5 },
+    [revert, wait(14.5), { kind: "lag", kinds: ["Pod"], seconds: 7 }, { kind: "evict", broker: 3 }, retireNodeOf(0)],
+  ],
+  [
+    "a scale-up onto a volume that is too small",
+    { nodes: 3, hasAutoscaler: true },
+    [replace({ size: "1Mi" }), scaleUp],
+  ],
+  [
+    "a class change while a node of another rack is partly filled",
+    { storageClass: "old", brokersPerNode: 2, hasRacks: true, hasSpareNodes: true },
+    [
+      { kind: "retire", brokers: [1], isMistyped: true },
+      replace({ storageClass: "local" }),
+      { kind: "evict", broker: 0 },
+    ],
+  ],
 ])("the operator converges after %s", async (_, setup, events) => {
   const run = new Run({ setup: { storageClass: "local", nodes: 2, ...setup }, events });
   expect(await run.execute()).toBeNull();

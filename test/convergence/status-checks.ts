@@ -145,7 +145,17 @@ function checkExplanation(state: State): Violation | null {
 }
 
 /** Checks the advice in the status of a Cluster that has come to rest. */
-export function checkAdvice({ world, manifest: { storage } }: State): Violation | null {
+export function checkAdvice(state: State): Violation | null {
+  const { world, admission } = state;
+  const { storage } = state.manifest;
+  const isDisplacementKnowable = !admission.restrictions.has("defaultRbac");
+  const misadvised = displacedBrokersOf(state).find((id) => world.state("Degraded").includes(`replace-broker="${id}@`));
+  if (isDisplacementKnowable && misadvised !== undefined) {
+    return {
+      property: "explained",
+      text: `the status advises to replace the volume of displaced broker ${misadvised}`,
+    };
+  }
   const { claims, volumeBytesMax } = world.nodes;
   const status = statusOf(world);
   const causes: [advice: RegExp, hasCause: boolean][] = [

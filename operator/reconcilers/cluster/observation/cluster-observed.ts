@@ -4,6 +4,7 @@ import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import type { SecurityLevel } from "../../../resources/cluster-security.ts";
 import type { CertificatesObserved } from "../certificates/listener-certificates.ts";
 import type { HoldPlan } from "../plans/hold-plan.ts";
+import type { Displacement } from "./displacements.ts";
 import type { VolumesObserved } from "./lost-volumes.ts";
 import type { Racks } from "./node-racks.ts";
 import type { HostObserved } from "../status/operator-conditions.ts";
@@ -73,6 +74,7 @@ export interface ClusterObserved {
   readonly racks: Racks;
   readonly volumes: VolumesObserved;
   readonly nodes: NodesObserved;
+  readonly displacements: readonly Displacement[];
   /** The objects of specs/placeholder.ts. */
   readonly placeholder: Readonly<Record<"statefulSet" | "pod", KubernetesObject | null>>;
   readonly sharing: SharingObserved;

@@ -7,6 +7,7 @@ import type { Caches } from "../../caches.ts";
 import type { ReconcilerPorts } from "../../ports.ts";
 import type { ClusterMemory, ClusterObserved, OperatorSettings } from "./cluster-observed.ts";
 import { type Brokers, waitsForTurn } from "../plans/default-image.ts";
+import { Displacements } from "./displacements.ts";
 import { ExpansionProbe } from "./expansion-probe.ts";
 import { LostVolumes } from "./lost-volumes.ts";
 import { NO_RACKS, type NodeRacks } from "./node-racks.ts";
@@ -27,6 +28,7 @@ export class ClusterObserver {
   readonly #nodeRacks: NodeRacks;
   readonly #lostVolumes: LostVolumes;
   readonly #nodes: NodeObserver;
+  readonly #displacements: Displacements;
   readonly #routes: RouteObserver;
   readonly #expansion: ExpansionProbe;
   readonly #deadlines = new ProgressDeadlines();
@@ -46,6 +48,7 @@ export class ClusterObserver {
     this.#nodeRacks = nodeRacks;
     this.#lostVolumes = new LostVolumes(ports);
     this.#nodes = new NodeObserver(ports);
+    this.#displacements = new Displacements(ports);
     this.#routes = new RouteObserver(ports.kubernetes);
     this.#expansion = new ExpansionProbe(ports);
     this.#settings = settings;
@@ -115,6 +118,7 @@ export class ClusterObserver {
       overdue: this.#deadlines.observe(seen, this.#ports.clock.monotonic()),
       volumes: await this.#lostVolumes.observe(seen),
       nodes: await this.#nodes.observe(seen),
+      displacements: await this.#displacements.observe(seen),
       sharing: await observeSharing(sources, at.control),
     };
   }

@@ -45,6 +45,7 @@ import type { ClusterFacts } from "../plans/cluster-plan.ts";
 import type { RestoreInput } from "../plans/restore-plan.ts";
 import { backupReadyOf, backupStatusOf, newerBackupExistsOf } from "./backup-status.ts";
 import { balancingFieldOf } from "./balancing-status.ts";
+import { stalledDisplacementOf } from "./displaced-broker.ts";
 import { fullDisks } from "./full-disks.ts";
 import { healingFieldOf, healingOf, withHealing } from "./healing-status.ts";
 import { nextStepsFor } from "./lost-broker.ts";
@@ -444,6 +445,7 @@ function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): 
   const shown = withThrottles(states, status, observed.cluster.spec);
   const open = [
     observed.hold.conditionState,
+    stalledDisplacementOf(observed),
     ...openOf(shown, observed.cluster),
     stalledPodOf(observed, facts.replace),
   ];

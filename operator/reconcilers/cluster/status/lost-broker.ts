@@ -3,10 +3,13 @@ import { namesOf, REPLACE_ANNOTATION } from "../../../specs/naming.ts";
 import { isEphemeral } from "../../../specs/stateful-set.ts";
 import type { ClusterObserved } from "../observation/cluster-observed.ts";
 import { replacedOf } from "../plans/stateful-set-plan.ts";
+import { displacementText } from "./displaced-broker.ts";
 
 /** The steps that a user can still take for a broker without a session. Steps that were taken are omitted. */
 export function nextStepsFor(broker: BrokerOverview, observed: ClusterObserved, isReplaceRefused: boolean): string[] {
   const { cluster, pods, claims } = observed;
+  const displacement = observed.displacements.find((one) => one.broker === broker.id);
+  if (displacement !== undefined) return [displacementText(observed, displacement)];
   const pod = pods.find((one) => one.broker === broker.id);
   const claim = claims.find(({ name }) => name === namesOf(cluster.metadata.name).claim(broker.id));
   const value = `${broker.id}@${broker.storageId}`;

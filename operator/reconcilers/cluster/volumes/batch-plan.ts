@@ -76,7 +76,11 @@ export function startBatch(situation: Situation): Step {
   const { cluster, status, outdated, nodesMin } = situation;
   const waiting = awaitFit(situation, outdated) ?? awaitPreconditions(situation);
   if (waiting !== null) return waiting;
-  const located = locationsOf(situation).filter(({ broker }) => outdated.includes(broker));
+  // The smallest volumes go first, because they may be too small for the replicas of another drained broker.
+  const capacityOf = (broker: number): number => amount(claimOfBroker(situation, broker)?.capacity ?? null);
+  const located = locationsOf(situation)
+    .filter(({ broker }) => outdated.includes(broker))
+    .sort((a, b) => capacityOf(a.broker) - capacityOf(b.broker));
   const groups = Map.groupBy(located, ({ broker, node }) =>
     cluster.spec.brokersPerNode === undefined ? broker : node,
   );

@@ -122,9 +122,10 @@ export function shortageOf(
     const message = `Without ${subject}, replicas of a partition would share a node. Add a node.`;
     return { message, needsBroker: mayShare, hasFreeNode: usable?.some((node) => onNode(node) === 0) === true };
   }
-  // The scheduler prefers the rack with the fewest brokers. A limit per node leaves it no other choice that matters.
+  // The scheduler prefers the rack with the fewest brokers. With a limit per node, it first fills the nodes in use.
   const inRacks = lowest(open, inRack);
-  const likely = mayShare ? lowest(inRacks, onNode) : inRacks;
+  const partlyFilled = mayShare ? [] : open.filter((node) => node.node !== "" && onNode(node) > 0);
+  const likely = mayShare ? lowest(inRacks, onNode) : [...new Set([...partlyFilled, ...inRacks])];
   const wrong = likely.filter((node) => !keepsSpread(node)).map(({ node }) => node);
   if (wrong.length === 0) return null;
   const hasFreeNode = usable !== undefined && likely.some((node) => !keepsSpread(node) && onNode(node) === 0);
@@ -134,7 +135,8 @@ export function shortageOf(
     `The scheduler may put ${subject} of node ${batch.node}${where} on a node that lowers the spread. ` +
     `Until the volumes are replaced, cordon ${wrong.sort().slice(0, 10).join(", ")}.` +
     (needsNode ? ` Or add a node${where}.` : "");
-  return { message, needsBroker: mayShare || hasFreeNode, needsNode, isGuess: usable === undefined };
+  const needsBroker = mayShare || hasFreeNode || !partlyFilled.every(keepsSpread);
+  return { message, needsBroker, needsNode, isGuess: usable === undefined };
 }
 
 export const sizeOf = ({ balancing }: ClusterOverview, broker: number): number | undefined =>
