@@ -1,5 +1,8 @@
 import { expect, test } from "@jest/globals";
+import { brokerId, controllerEpoch, type Incarnation } from "#base/ids.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
+import { MetadataFile } from "../control/metadata-file.ts";
+import { type ImageUpdate, MetadataImage } from "../control/metadata-image.ts";
 import {
   ACKNOWLEDGED,
   random,
@@ -9,6 +12,8 @@ import {
   withLiveEntries,
 } from "../set-aside/testing/wal-restart.ts";
 import { CHECKPOINTS_NAME, CHECKSUMS_NAME } from "../storage/directory/checkpoint-format.ts";
+import { DataFolder } from "../storage/directory/data-folder.ts";
+import { TOPIC_ID } from "../storage/testing/log-fixture.ts";
 import { MemoryDisk } from "../storage/testing/memory-disk.ts";
 import { BLOCK_BYTES } from "../storage/wal/commit-format.ts";
 import { verifyBrokerDirectory } from "./offline-verification.ts";
@@ -79,8 +84,30 @@ test("a write-ahead log without its checkpoints is a finding", async () => {
   expect(await verify(disk)).toContainEqual({ path, problem: expect.stringContaining("cannot be replayed") });
 });
 
+test("a damaged write-ahead log is a finding although the last process may have left its page cache", async () => {
+  const { disk, path } = await withLiveEntries();
+  disk.crash({ losesPageCache: false });
+  const host = { bootId: "boot", device: "1", mountId: "1" };
+  const folder = await DataFolder.open({ disk, random, clusterId: "c1", brokerId: brokerId(1), host });
+  await folder.begin("last" as Incarnation);
+  await replaceAtRoot(disk, path, null);
+  expect(await verify(disk)).toContainEqual(expect.objectContaining({ path }));
+});
+
+/** Recovery learns from the stored metadata that the topic is synced. */
+async function storeSyncedTopic(disk: MemoryDisk): Promise<void> {
+  const topics = [{ topicId: TOPIC_ID, name: "orders", config: { "flush.messages": "1" }, partitionCount: 2 }];
+  const rows = { brokers: [], topics, partitions: [], deletions: [], brokerConfigs: [] };
+  const version = { controllerEpoch: controllerEpoch(1), sequence: 0 };
+  const update: ImageUpdate = { kind: "snapshot", version, writer: "w", rows };
+  const image = new MetadataImage();
+  image.apply(update);
+  await new MetadataFile(disk, image).save(update);
+}
+
 test.each([true, false])("a volume snapshot is intact, and opens (page cache lost: %s)", async (losesPageCache) => {
   const { disk } = await withLiveEntries();
+  await storeSyncedTopic(disk);
   disk.crash({ losesPageCache });
   const snapshot = new MemoryDisk();
   for (const name of await disk.list("")) {

@@ -16,7 +16,7 @@ import { DataFolder, folderOf } from "../storage/directory/data-folder.ts";
 import { judgeDirectory } from "../storage/directory/decide/judgement.ts";
 import { readDirectoryFiles } from "../storage/directory/directory-files.ts";
 import { META_NAME } from "../storage/directory/meta-properties.ts";
-import { REMOTE_STATE_NAME } from "../storage/files/file-names.ts";
+import { REMOTE_STATE_NAME, snapshotName } from "../storage/files/file-names.ts";
 
 export interface Finding {
   /** A file or a partition directory, relative to the data directory. */
@@ -78,7 +78,11 @@ async function verifyPartition({ log, isDamaged }: StoredPartition, original: Di
   if (isDamaged) findings.push({ path, problem: `records from offset ${log.logEnd} on may be missing` });
   try {
     // Recovery has rewritten some of these files in the overlay.
-    for (const file of await log.stateFiles.damagedOn(original)) findings.push({ path: file, problem: DERIVED });
+    for (const file of await log.stateFiles.damagedOn(original)) {
+      // After a crash, recovery of a synced log takes a new snapshot at its end.
+      const isNew = file === `${path}/${snapshotName(log.logEnd)}` && (await readOrDamaged(original, file)) === null;
+      if (!isNew) findings.push({ path: file, problem: DERIVED });
+    }
     // Recovery has removed a damaged one in the overlay.
     const remoteState = `${path}/${REMOTE_STATE_NAME}`;
     if (log.remote === null && (await readOrDamaged(original, remoteState)) !== null) {

@@ -102,6 +102,11 @@ export class WalRecovery {
       if (error !== null) continue;
       // The page cache has every write. It was acknowledged, so it must be durable before its entry ends.
       const isWhole = !hasLostEntries || (start.hasPageCache && (await this.#syncAllSegments(member.folder)));
+      // A copy of the directory lacks the page cache.
+      if (hasLostEntries || hasLostSegments) {
+        const problem = `the last records of ${member.folder} may be missing: this file or a segment is damaged`;
+        this.problems.push({ path: walFileName(file.id), problem });
+      }
       if (hasLostSegments) withoutSegment.push(member);
       if (!isWhole || hasLostSegments) incomplete.push(member);
       else if (!hasLostEntries) start.noteSynced(member, endOffset);
@@ -110,10 +115,6 @@ export class WalRecovery {
     await this.#tryToKeepEntries(file, withoutSegment);
     // A later replay of the remaining members reports nothing, and an evacuation hides their damaged entries.
     start.noteIncomplete([...incomplete, ...file.members.values()]);
-    for (const { folder } of incomplete) {
-      const problem = `the last records of ${folder} may be missing: this file or a segment is torn or damaged`;
-      this.problems.push({ path: walFileName(file.id), problem });
-    }
     const fields = { file: walFileName(file.id), partitions: members.length, incomplete: incomplete.length };
     if (incomplete.length === 0) logger.info("replayed the write-ahead log", fields);
     else logger.warn("write-ahead log is torn or damaged; its partitions may lack their last records", fields);
