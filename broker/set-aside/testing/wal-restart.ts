@@ -44,7 +44,7 @@ export async function replaceAtRoot(disk: MemoryDisk, path: string, content: Uin
   await disk.syncFolder("");
 }
 
-/** Starts a broker's storage, with its set-aside records, on a disk that has crashed. */
+/** Starts a broker's storage, with its set-aside records, after a reboot. */
 export async function restart(disk: MemoryDisk) {
   const clock = new FakeClock();
   const ports = { disk: disk.mount(), clock, logger: silent, random };
@@ -64,7 +64,8 @@ export async function restart(disk: MemoryDisk) {
     onFirstCopy: () => undefined,
     onBug: (error) => assert(false, String(error)),
   });
-  const folder = await DataFolder.open({ ...ports, clusterId: "c1", brokerId: ME });
+  const host = { bootId: random.id(), device: "1", mountId: "1" };
+  const folder = await DataFolder.open({ ...ports, host, clusterId: "c1", brokerId: ME });
   const store = new LogFolders({ ...ports, setAside }, folder);
   await setAside.load();
   for (const { partition, log } of await store.recover(() => SYNCED)) logs[partition] = log;
