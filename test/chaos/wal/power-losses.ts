@@ -12,7 +12,7 @@ import {
 import type { Worker } from "../../harness/histories/worker.ts";
 import type { Command } from "../../harness/program.ts";
 import type { SeededRandom } from "../../harness/random.ts";
-import { verify } from "../cluster.ts";
+import { type ChaosCluster, verify } from "../cluster.ts";
 import { hasWrapped, intactReplaysOf, walFileIdsOf, walMembersOf } from "./stored-wal.ts";
 import type { SyncedCluster } from "./synced-cluster.ts";
 
@@ -30,6 +30,13 @@ interface Round {
   readonly round: (typeof ROUNDS)[number];
   readonly workers: readonly Worker[];
   readonly random: SeededRandom;
+}
+
+/** The internal topics are not synced, so a power loss excuses one unclean election for each of their partitions. */
+async function uncleanElectionsOf(cluster: ChaosCluster): Promise<{ count: number; excusedMax: number }> {
+  const { topics, partitions, uncleanElections } = (await cluster.status())!;
+  const internal = topics.filter(({ name }) => name.startsWith("__")).map(({ topicId }) => topicId);
+  return { count: uncleanElections, excusedMax: partitions.filter(({ topicId }) => internal.includes(topicId)).length };
 }
 
 /** Returns the number of acknowledged records that only the replay can have restored. */
@@ -51,8 +58,13 @@ async function strike(synced: SyncedCluster, { round, workers, random }: Round):
   assert(hasTransactions, "the transactions did not use the write-ahead log");
   const restored = load.absentFromSegments().length;
   const replays = brokers.map((broker) => intactReplaysOf(broker) + 1);
+  const electionsBefore = await uncleanElectionsOf(synced.cluster);
   await synced.startBrokers();
-  if (!round.tears) assert.deepEqual(brokers.map(intactReplaysOf), replays, "a broker found its write-ahead log torn");
+  if (!round.tears) {
+    assert.deepEqual(brokers.map(intactReplaysOf), replays, "a broker found its write-ahead log torn");
+    const { count, excusedMax } = await uncleanElectionsOf(synced.cluster);
+    assert(count - electionsBefore.count <= excusedMax, "a synced partition had an unclean election");
+  }
   const unreadable = await load.unreadable();
   assert(unreadable.length === 0, `${round.name}: ${unreadable.length} records are lost, such as ${unreadable[0]}`);
   const revertedBytes = lost.reduce((sum, file) => sum + file.revertedBytes, 0);
