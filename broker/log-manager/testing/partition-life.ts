@@ -163,6 +163,7 @@ export class PartitionLife {
     this.#isPaused = true;
     this.#isCutUnsynced = true;
     this.#promised.acknowledgedEnd = 0;
+    if (start < directory.folder.checkpointOf(log.folder)!.highWatermark) this.cause = "it drops committed records";
     await (this.#config.tiering !== null && start > 0 ? log.restartAt(point) : log.resetTo(start));
     this.#promised.restartAt(start);
     // As a follower does before it appends again.
@@ -198,7 +199,7 @@ export class PartitionLife {
   }
 
   async #recreate(log: PartitionLog, how: "remove" | "setAside"): Promise<void> {
-    const { store } = this.#process.directory;
+    const { store, disk } = this.#process.directory;
     const name = nameOf(this.partition);
     const { cause } = this;
     this.#isPaused = true;
@@ -207,6 +208,8 @@ export class PartitionLife {
     this.cause = "its directory was being removed";
     await log.close({ isDoomed: true });
     await store[how](name);
+    // A directory whose entries cannot be kept stays, without an error.
+    assert((await disk.list(log.folder)).length === 0, "the directory is gone");
     this.cause = cause;
     this.#promised.restartAt(0);
     this.#isDamaged = false;
