@@ -44,7 +44,7 @@ export class FileMirror {
    */
   readonly endLimit: number;
   parsedBytes = 0;
-  #seenChanges = -1;
+  #seenVersion = -1;
 
   constructor(file: FileNode, endLimit: number) {
     this.file = file;
@@ -58,7 +58,7 @@ export class FileMirror {
 
   /** The file has not changed since it was parsed. */
   get isCurrent(): boolean {
-    return this.#seenChanges === this.file.changeCount;
+    return this.#seenVersion === this.file.version;
   }
 
   /**
@@ -73,7 +73,7 @@ export class FileMirror {
 
   parse(namesOf: NamesOf, damage: DamagedRecords | null): void {
     const bytes = this.file.content;
-    this.#seenChanges = this.file.changeCount;
+    this.#seenVersion = this.file.version;
     while (this.parsedBytes < bytes.length && this.end < this.endLimit) {
       let batch = validBatchAt(bytes, this.parsedBytes);
       if (batch?.baseOffset !== this.end || damage?.forged.has(headerOf(batch)) === true) {
@@ -111,6 +111,6 @@ export class FileMirror {
     this.batches.length = count;
     this.ids.length = first.baseOffset - this.start;
     this.parsedBytes = first.at;
-    this.#seenChanges = -1;
+    this.#seenVersion = -1;
   }
 }

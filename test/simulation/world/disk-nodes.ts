@@ -53,6 +53,7 @@ export class FileNode {
   /** Changes beyond the first `#syncedCount`. */
   #changes: Change[] = [];
   #syncedCount = 0;
+  #faultCount = 0;
 
   constructor(parent: FolderNode, name: string) {
     this.parent = parent;
@@ -67,6 +68,11 @@ export class FileNode {
   /** Number of all changes so far: what a sync that starts now will cover. */
   get changeCount(): number {
     return this.#syncedCount + this.#changes.length;
+  }
+
+  /** Another one after each change of the content, also by a fault. */
+  get version(): number {
+    return this.changeCount + this.#faultCount;
   }
 
   get path(): string {
@@ -123,7 +129,7 @@ export class FileNode {
     this.#cache = content.slice();
     this.sizeBytes = content.length;
     this.#platterBytes = Math.min(this.#platterBytes, content.length);
-    this.#syncedCount++;
+    this.#faultCount++;
   }
 
   /** An older copy has replaced the file: a broker wrote its content, and none of its pages is unreadable. */

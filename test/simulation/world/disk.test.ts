@@ -104,6 +104,18 @@ test("a sync covers what was written before it began, and nothing later", async 
   expect(text(one.volume.file("a.log")?.content)).toBe("first");
 });
 
+test("damage during a sync does not keep a write from the platter", async () => {
+  const one = world();
+  const file = await create(one, "a.log");
+  await one.settle(one.disk.syncFolder(""));
+  await one.settle(file.write([bytes("safe")], 0));
+  const synced = file.sync();
+  one.volume.damage(one.volume.file("a.log")!, bytes("sale"));
+  await one.settle(synced);
+  one.volume.losePower({ random: one.random, keptShare: 0 });
+  expect(text(one.volume.file("a.log")?.content)).toBe("sale");
+});
+
 test("a full disk fails writes with DISK_FULL", async () => {
   const one = world();
   const file = await create(one, "a.log");
