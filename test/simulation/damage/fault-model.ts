@@ -192,7 +192,9 @@ export class FaultModel {
       for (const at of batchCandidates(after, 0)) {
         const batch = validBatchAt(after, at);
         if (batch === null) continue;
-        damage.hasMisplacedBatch ||= genuine.has(headerOf(batch)) && positions.get(headerOf(batch)) !== at;
+        const position = positions.get(headerOf(batch));
+        damage.hasMisplacedBatch ||= genuine.has(headerOf(batch)) && position !== at;
+        if (position !== undefined && position !== at) damage.originalPositions.set(headerOf(batch), position);
         if (genuine.has(headerOf(batch)) || heldBefore.has(headerOf(batch))) continue;
         damage.forged.add(headerOf(batch));
         if (destroyed.some(({ crc }) => crc === batch.crc)) partition.alteredHeaders.add(headerOf(batch));

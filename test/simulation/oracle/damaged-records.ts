@@ -26,6 +26,8 @@ export class DamagedRecords {
   readonly forged = new Set<string>();
   /** A misdirected write has copied one of the log's batches to another position. */
   hasMisplacedBatch = false;
+  /** By `headerOf`: the position of each batch that a misdirected write has copied within its file. */
+  readonly originalPositions = new Map<string, number>();
   /** The replica has had a failed write or fsync, after which recovery does not trust the unsynced records. */
   isTailDoubtful = false;
   /**

@@ -97,7 +97,8 @@ export class FileMirror {
       const batch = baseOffset >= this.end && baseOffset <= knownTo ? validBatchAt(bytes, at) : null;
       if (batch === null || damage.forged.has(headerOf(batch))) continue;
       // A misdirected write has copied this batch into the gap. Truncations and appends apply to the original.
-      if (damage.hasMisplacedBatch && recursAfter(bytes, batch)) continue;
+      const isOriginal = damage.originalPositions.get(headerOf(batch)) === at;
+      if (damage.hasMisplacedBatch && !isOriginal && recursAfter(bytes, batch)) continue;
       damage.fill(this, this.end, baseOffset);
       return batch;
     }
