@@ -44,8 +44,8 @@ export class PartitionLife {
   #isPaused = true;
   /** A segment was damaged, and is not repaired yet. */
   #isDamaged = false;
-  /** No record was acknowledged since the last truncation, so a power loss may bring back a state file. */
-  #isCutUnsynced = false;
+  /** No record was acknowledged since the creation or a truncation, so a power loss may undo a change of names. */
+  #areNamesUnsynced = true;
   /** A truncation has failed, so a power loss may undo it even after the log was recovered. */
   #hasCutFailed = false;
   #syncedEndAtFailure = FIRST_OFFSET;
@@ -74,7 +74,7 @@ export class PartitionLife {
       onAckable: () => {
         if (process.isDead || this.#isPaused || !mustSync(this.#config)) return;
         this.#promised.acknowledgedEnd = Math.max(this.#promised.acknowledgedEnd, log.ackableEnd);
-        this.#isCutUnsynced = false;
+        this.#areNamesUnsynced = false;
       },
       onLogFailure: () => {
         if (!process.isDead) this.#syncedEndAtFailure = log.syncedEnd;
@@ -107,7 +107,7 @@ export class PartitionLife {
   /** Recovery cannot tell the remains of an unfinished write or truncation from damage (docs/adr/0008). */
   onPowerLoss(): void {
     const { records, acknowledgedEnd } = this.#promised;
-    if (records.length > acknowledgedEnd || this.#isCutUnsynced) this.cause ??= "its end was not durable";
+    if (records.length > acknowledgedEnd || this.#areNamesUnsynced) this.cause ??= "its end was not durable";
   }
 
   get isAcknowledged(): boolean {
@@ -122,7 +122,7 @@ export class PartitionLife {
       await this.#operate(log);
     } catch (error) {
       if (this.log?.hasFailed !== true || this.#process.isDead) throw error;
-      this.#hasCutFailed = this.#isPaused && this.#isCutUnsynced;
+      this.#hasCutFailed = this.#isPaused && this.#areNamesUnsynced;
     }
   }
 
@@ -146,7 +146,7 @@ export class PartitionLife {
     const committedEnd = Math.max(promised.keptFrom, promised.compactedEnd, log.remote?.endOffset ?? 0);
     const end = offset(Math.max(committedEnd, log.logEnd - 1 - this.#process.below(6)));
     this.#isPaused = true;
-    this.#isCutUnsynced = true;
+    this.#areNamesUnsynced = true;
     promised.acknowledgedEnd = Math.min(promised.acknowledgedEnd, end);
     await log.truncateTo(end);
     promised.records.length = log.logEnd;
@@ -161,7 +161,7 @@ export class PartitionLife {
     const producerSnapshot = encodeSnapshot(new ProducerStates());
     const point = { offset: start, logStart: FIRST_OFFSET, remote: remoteState(start), producerSnapshot };
     this.#isPaused = true;
-    this.#isCutUnsynced = true;
+    this.#areNamesUnsynced = true;
     this.#promised.acknowledgedEnd = 0;
     if (start < directory.folder.checkpointOf(log.folder)!.highWatermark) this.cause = "it drops committed records";
     await (this.#config.tiering !== null && start > 0 ? log.restartAt(point) : log.resetTo(start));
@@ -214,6 +214,7 @@ export class PartitionLife {
     this.#promised.restartAt(0);
     this.#isDamaged = false;
     this.#hasCutFailed = false;
+    this.#areNamesUnsynced = true;
     await this.#open(log.folder);
   }
 
