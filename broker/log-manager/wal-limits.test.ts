@@ -184,3 +184,13 @@ test("live entries are replayed although the setting is off and the topic is no 
   for (let count = 0; count < 5; count++) await directory.append(0, "synced in its segment");
   expect([await directory.walFiles(), isAllSynced(directory)]).toEqual([[], true]);
 });
+
+test("a record does not stay in the space that larger commits skip at the end of the ring", async () => {
+  const directory = await started();
+  const [name] = await directory.walFiles();
+  const ring = () => Buffer.from(directory.disk.contentOf(name!)!);
+  while (!ring().subarray(-BLOCK_BYTES).includes("deleted")) await directory.append(0, "deleted");
+  // Commits of two blocks fill the ring except for its last block.
+  for (let count = 0; count < 8; count++) await Promise.all([0, 1].map((at) => directory.append(at, "x".repeat(1930))));
+  expect(ring().includes("deleted")).toBe(false);
+});

@@ -173,12 +173,15 @@ export class Ring {
     const { sizeBytes } = batch.builder;
     const { sequence } = this.#head;
     const roomBytes = this.#capacityBytes - (this.#head.bytes % this.#capacityBytes);
-    const start = this.#head.bytes + (sizeBytes > roomBytes ? roomBytes : 0);
+    const skippedBytes = sizeBytes > roomBytes ? roomBytes : 0;
+    const start = this.#head.bytes + skippedBytes;
     this.#head = { sequence: sequence + 1, bytes: start + sizeBytes };
     assert(this.#head.bytes - this.#tailBytes <= this.#capacityBytes, "a commit overwrites no live entry");
     const chunks = batch.builder.finish({ sequence, checkpointGeneration: listing.checkpointGeneration });
     const position = BLOCK_BYTES + (start % this.#capacityBytes);
     const startMs = clock.monotonic();
+    // Deleted records would otherwise stay at the end of the ring.
+    if (skippedBytes > 0) await this.#file.write([new Uint8Array(skippedBytes)], this.listed.sizeBytes - skippedBytes);
     if (this.#file.writeNow?.(chunks, position) !== true) await this.#file.write(chunks, position);
     await this.#file.sync(URGENT);
     this.listed.lastSequence = sequence;
