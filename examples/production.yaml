@@ -48,6 +48,8 @@ spec:
           consumerByteRate: 50000000
   config:
     auto.create.topics.enable: false
+    # Every replica syncs a record before it is acknowledged: docs/how-to/sizing.md#cost-of-syncing.
+    log.flush.interval.messages: 1
     # Consumers that set client.rack read from a replica in their zone.
     replica.selector.class: org.apache.kafka.common.replica.RackAwareReplicaSelector
     # Throttle replication to new or recovering replicas to 50 MB/s per broker.
