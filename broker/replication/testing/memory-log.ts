@@ -110,6 +110,10 @@ export class MemoryLog {
     return this.#written as Offset;
   }
 
+  get durableEnd(): Offset {
+    return this.syncedEnd;
+  }
+
   get syncedEnd(): Offset {
     return (this.#stalledSync?.end ?? this.#written) as Offset;
   }
