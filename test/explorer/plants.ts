@@ -97,19 +97,24 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   "demotion-leaves-one-copy": {
     file: "common/contract/demoted-replicas.ts",
-    edit: ["Math.max(row.minIsr, HEALTHY_MEMBERS_MIN)", "row.minIsr"],
+    edit: ["Math.max(minIsr, 2)", "minIsr"],
     search: "demoted-pair",
     violates: "redundant",
   },
   "demotion-elects-uncompared": {
     file: "controller/machine/decide/demotion-steps.ts",
-    edit: ["const eligible =", "row = { ...row, uncompared: [] }; const eligible ="],
+    edit: ["partitionOf(state, stuck);", "{ ...partitionOf(state, stuck), uncompared: [] };"],
     search: "demoted-elr",
     violates: "redundant",
   },
   "demotion-elects-out-of-sync": {
     file: "controller/machine/decide/demotion-steps.ts",
-    edit: ["successors.get(row);", "row.replicas.find((id) => id !== broker); row = { ...row, isr: row.replicas };"],
+    edit: [
+      "const inSync = successors.get(row);",
+      "const inSync = row.replicas.find((id) => id !== broker); " +
+        "if (isAvailable(state, inSync)) " +
+        "return rowChanges(state, { ...row, isr: row.replicas }, withSuccessor(inSync));",
+    ],
     search: "demoted-pair",
     violates: "redundant",
   },
