@@ -185,8 +185,8 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog, LinkedLog {
 
   logAhead(write: TailWrite): void {
     const { wal, awaitedSyncs } = this.folder.shared;
-    const isDirect = mustSync(this.config) && this.#wal?.isCovering !== true;
-    if (isDirect && wal?.onDirectWrite(write.sizeBytes, awaitedSyncs) === true) this.#wal ??= new WalLink(this, wal);
+    if (this.isSyncAwaited && wal?.onDirectWrite(write.sizeBytes, awaitedSyncs) === true)
+      this.#wal ??= new WalLink(this, wal);
     this.#wal?.onWrite(write);
   }
 

@@ -1,6 +1,6 @@
 import { textOf } from "#base/checked-file.ts";
 import { crc32c } from "#base/crc32c.ts";
-import type { Offset, TopicId } from "#base/ids.ts";
+import type { Offset, PartitionIndex, TopicId } from "#base/ids.ts";
 import { type Check, list, nullable, object, optional, text, whole } from "#base/shape.ts";
 import { type DirectoryState, directoryStateShape } from "./directory-record.ts";
 import { type Mark, MARKS } from "./kafka-checkpoint.ts";
@@ -94,6 +94,9 @@ const checksumsHeader = object({
 });
 
 export const topicOfFolder = (folder: string): string => folder.slice(0, folder.lastIndexOf("-"));
+
+export const partitionOfFolder = (folder: string): PartitionIndex =>
+  Number(folder.slice(folder.lastIndexOf("-") + 1)) as PartitionIndex;
 
 export function encodeCheckpoints(head: Header, entries: ReadonlyMap<string, PartitionCheckpoint>): Uint8Array[] {
   const body = checkedLines(

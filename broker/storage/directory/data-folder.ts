@@ -16,7 +16,7 @@ import { type Disk, replaceFile, undisturbed } from "#ports/disk.ts";
 import type { HostIdentity } from "#ports/host-identity.ts";
 import { CLOSED_LOGS_NAME, ClosedLogs, type SummarizedLog } from "../recovery/closed-logs.ts";
 import { walFileIdOf } from "../wal/commit-format.ts";
-import type { PartitionCheckpoint } from "./checkpoint-format.ts";
+import { type PartitionCheckpoint, partitionOfFolder } from "./checkpoint-format.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { CLEAN_STOP_NAME, judgeDirectory, type Judgement } from "./decide/judgement.ts";
 import { checkDirectoryFiles, readDirectoryFiles } from "./directory-files.ts";
@@ -59,9 +59,6 @@ export interface PartitionFolder {
 }
 
 export const folderOf = (topic: string, partition: number): string => `${topic}-${partition}`;
-
-const partitionOf = (folder: string): PartitionIndex =>
-  Number(folder.slice(folder.lastIndexOf("-") + 1)) as PartitionIndex;
 
 /**
  * Appends `suffix` to the name of a partition directory. If the result is too long, the topic name is truncated, as in
@@ -209,7 +206,7 @@ export class DataFolder {
     for (const folder of folders) {
       const topicId = this.#checkpoints.get(folder)?.topicId ?? null;
       this.#checkpoints.delete(folder);
-      if (topicId !== null) lost.push({ topicId, partition: partitionOf(folder) });
+      if (topicId !== null) lost.push({ topicId, partition: partitionOfFolder(folder) });
     }
     this.noteIncomplete(lost);
   }

@@ -7,7 +7,7 @@ import type { WalFile } from "./wal-listing.ts";
 
 /**
  * Copies the live entries of logs that are offline into a new file, durably. The ring can then be reused or deleted.
- * Those logs count as possibly incomplete already, so a damaged entry is only left out.
+ * Those logs count as possibly incomplete already, so a damaged entry is omitted.
  */
 export async function copyEntries(
   disk: Disk,

@@ -1,7 +1,7 @@
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
-import type { PartitionIndex } from "#base/ids.ts";
 import type { WaitMeter } from "#base/wait-meter.ts";
+import { partitionOfFolder } from "../directory/checkpoint-format.ts";
 import { unlessFull } from "../files/unless-full.ts";
 import { BLOCK_BYTES } from "./commit-format.ts";
 import { PASS_START_FILL, syncMembers } from "./reclaim.ts";
@@ -106,7 +106,7 @@ export class WriteAheadLog implements LinkHost {
   join({ path: folder, topicId }: LinkedLog["folder"], log: MemberLog): RingMember | null {
     const ring = this.#ring;
     if (ring === null || ring.isStopped) return null;
-    const partition = Number(folder.slice(folder.lastIndexOf("-") + 1)) as PartitionIndex;
+    const partition = partitionOfFolder(folder);
     const member = new RingMember(ring, { id: this.#nextMemberId++, folder, topicId, partition }, log);
     ring.listed.members.set(member.id, member.listed);
     this.#members.add(member);
