@@ -9,7 +9,7 @@ import { Kafka, logLevel } from "kafkajs";
 const [address = "", topic = ""] = process.argv.slice(2);
 process.stdout.on("error", () => process.exit());
 
-/** Whoever leads according to that broker, this client speaks to nobody else. */
+/** This client connects only to that broker, whichever leader its metadata names. */
 const onlyThatBroker = ({ port, onConnect }: { port: number; onConnect: () => void }) =>
   connect({ host: address.split(":")[0] ?? "", port }, onConnect);
 

@@ -110,6 +110,7 @@ async function rackBytes(http: string, traffic: string): Promise<number> {
   return ofTraffic.reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);
 }
 
+// Skipped without `ss` (iproute2), which reads the socket counters.
 const testWithSs = isOnPath("ss") ? test : test.skip;
 
 testWithSs("the rack counters agree with the kernel's socket counters within 5 %", async () => {
