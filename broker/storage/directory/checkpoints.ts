@@ -2,6 +2,7 @@ import { crc32c } from "#base/crc32c.ts";
 import { CoalescedTask } from "#base/coalesced-task.ts";
 import type { Offset, TopicId } from "#base/ids.ts";
 import { type Disk, swapFile } from "#ports/disk.ts";
+import { unlessFull } from "../files/unless-full.ts";
 import {
   CHECKPOINTS_NAME,
   CHECKSUMS_NAME,
@@ -14,6 +15,7 @@ import {
 import { CANARY_NAME, type Judgement } from "./decide/judgement.ts";
 import type { DirectoryState } from "./directory-record.ts";
 import { encodeKafkaCheckpoint, KAFKA_CHECKPOINT_NAMES, type Mark, MARKS } from "./kafka-checkpoint.ts";
+import { MetaFile } from "./meta-file.ts";
 import { headerWithWal, type WalCheckpoint } from "./stored-wal.ts";
 
 const isSame = (one: PartitionCheckpoint, other: PartitionCheckpoint): boolean =>
@@ -36,6 +38,7 @@ export class Checkpoints implements WalCheckpoint {
   isHeld = false;
   walFiles: WalCheckpoint["walFiles"];
   savedGeneration: number;
+  readonly meta: MetaFile;
   readonly #disk: Disk;
   readonly #known: Map<string, PartitionCheckpoint>;
   /** Of Kafka's files that are up to date; null for one that need not exist. */
@@ -52,7 +55,7 @@ export class Checkpoints implements WalCheckpoint {
 
   constructor(
     disk: Disk,
-    found: Pick<Judgement, "checkpoints" | "crcs" | "generation" | "wal">,
+    found: Pick<Judgement, "checkpoints" | "crcs" | "generation" | "wal" | "hasGuard">,
     state: DirectoryState,
   ) {
     this.#disk = disk;
@@ -61,6 +64,7 @@ export class Checkpoints implements WalCheckpoint {
     this.#generation = found.generation;
     this.savedGeneration = found.generation;
     this.#state = state;
+    this.meta = new MetaFile(disk, { owner: () => this.#state.owner, hasGuard: found.hasGuard });
     const files = found.wal?.files ?? null;
     this.walFiles = () => files;
   }
@@ -142,6 +146,9 @@ export class Checkpoints implements WalCheckpoint {
       const checkpoints = encodeCheckpoints(head, this.#known);
       const outdated = this.#encodeOutdated();
       const checksums = encodeChecksums({ ...head, ...this.#summary() });
+      // Version 0.1.0 does not read `unreported`, so it must not start while a log may lack its end (docs/adr/0090).
+      const hasMembers = directory.wal?.files.some(({ members }) => members.length > 0) === true;
+      if (hasMembers) await this.meta.setGuard(true);
       await swapFile(disk, CHECKPOINTS_NAME, checkpoints);
       for (const [name, content] of outdated)
         await (content === null ? disk.remove(name) : swapFile(disk, name, content));
@@ -149,6 +156,8 @@ export class Checkpoints implements WalCheckpoint {
       await swapFile(disk, CHECKSUMS_NAME, checksums);
       await disk.syncFolder("");
       if (!this.#hasCanary) await this.#writeCanary();
+      const isGuardObsolete = directory.wal === undefined && directory.state.unreported.length === 0;
+      if (isGuardObsolete && this.meta.mayHaveGuard) await this.#removeGuard();
       this.savedGeneration = head.generation;
       this.#isSaved = true;
       for (const [folder, first] of this.#unsavedIds) if (first <= head.generation) this.#unsavedIds.delete(folder);
@@ -156,6 +165,11 @@ export class Checkpoints implements WalCheckpoint {
       this.invalidate();
       throw error;
     }
+  }
+
+  /** On a full disk, the next save tries again. */
+  async #removeGuard(): Promise<void> {
+    if (!(await unlessFull(this.meta.setGuard(false)))) this.#isChanged = true;
   }
 
   /** Kafka's files that have to be written, or removed (null). */

@@ -28,7 +28,6 @@ import {
   type StoredPartitionName,
   withProcess,
 } from "./directory-record.ts";
-import { encodeMetaProperties, META_NAME } from "./meta-properties.ts";
 import { checkOwner, DELETE_SUFFIX, FOLDER, ownerAtStart, planDirectoryStart } from "./decide/startup.ts";
 import { readOrDamaged, readStored } from "#ports/stored-file.ts";
 import { isDamagedCopy } from "./decide/topic-id.ts";
@@ -474,7 +473,7 @@ export class DataFolder {
   /** The checkpoints come first: a `meta.properties` with a checksum says that they exist. */
   async #saveOwner(): Promise<void> {
     await this.#checkpoints.save();
-    await replaceFile(this.#disk, META_NAME, encodeMetaProperties(this.#checkpoints.state.owner));
+    await this.#checkpoints.meta.save();
     this.#isMetaCurrent = true;
   }
 }

@@ -14,7 +14,7 @@ import {
 } from "../checkpoint-format.ts";
 import { type DirectoryState, lastIncarnationOf, type Owner } from "../directory-record.ts";
 import { decodeKafkaCheckpoint, KAFKA_CHECKPOINT_NAMES, type Mark, MARKS } from "../kafka-checkpoint.ts";
-import { decodeMetaProperties, META_NAME, type MetaProperties } from "../meta-properties.ts";
+import { decodeMetaProperties, hasGuard, META_NAME, type MetaProperties } from "../meta-properties.ts";
 import type { StoredWal } from "../stored-wal.ts";
 
 export const CLEAN_STOP_NAME = "clean-stop";
@@ -41,6 +41,8 @@ export interface Judgement {
   /** Null if no file names the owner. */
   readonly owner: Owner | null;
   readonly meta: MetaProperties["kind"];
+  /** See `encodeMetaProperties`. */
+  readonly hasGuard: boolean;
   /** The newest stored state; null if there is none. It is outdated if `hasOlderVersionRun`. */
   readonly state: DirectoryState | null;
   readonly generation: number;
@@ -93,6 +95,7 @@ export function judgeDirectory(files: DirectoryFiles): Judgement {
     wal,
     owner,
     meta: meta.kind === "verified" && meta.owner.clusterId !== owner?.clusterId ? "unverified" : meta.kind,
+    hasGuard: hasGuard(files.get(META_NAME)),
     state: state !== null && wal !== null ? { ...state, unreported: wal.unreported } : state,
     generation: header?.generation ?? 0,
     hasOlderVersionRun,
