@@ -221,3 +221,49 @@ test("a broker starts on a disk that only the ring's deletion frees", async () =
   await directory.start();
   expect([await directory.values(), directory.incomplete]).toEqual([values, []]);
 });
+
+test.each([0, 1])("recovery makes a truncation to %i records durable after its fsync has failed", async (end) => {
+  const directory = new WalDirectory();
+  directory.isEnabled = false;
+  await directory.start();
+  for (const value of ["first", "second"]) await directory.append(0, value);
+  directory.failSync(/orders-0\/\d+\.log/);
+  await expect(directory.run(directory.logs[0]!.truncateTo(offset(end)))).rejects.toThrow("sync failed");
+  await directory.run(directory.logs[0]!.close());
+  await reopen(directory);
+  expect(directory.logs[0]!.logEnd).toBe(end);
+  await directory.losePower();
+  expect(directory.logs[0]!.logEnd).toBe(end);
+});
+
+/** The ring is disabled, and the checkpoint that must precede its deletion fails. */
+async function withUndeletedRing(): Promise<WalDirectory> {
+  const directory = await started();
+  directory.failSync(/checkpoints/);
+  directory.isEnabled = false;
+  await directory.until(() => directory.warnings.includes(FAILED));
+  expect(await directory.walFiles()).toHaveLength(1);
+  return directory;
+}
+
+test("the deletion of a ring is retried", async () => {
+  const directory = await withUndeletedRing();
+  const steps = directory.recordSteps();
+  await directory.clock.advance(LIMITS.lapMsMax);
+  directory.store.wal.onSpaceChecked({ isShort: false, spareBytes: Number.POSITIVE_INFINITY });
+  await directory.until(() => steps.some((step) => step.startsWith("remove write-ahead-log.")));
+  expect(await directory.walFiles()).toEqual([]);
+});
+
+test("a shutdown deletes a ring whose deletion has failed", async () => {
+  const directory = await withUndeletedRing();
+  await directory.run(directory.store.wal.close());
+  expect(await directory.walFiles()).toEqual([]);
+});
+
+test("a ring whose deletion has failed is not taken for one that an older version has left", async () => {
+  const directory = await withUndeletedRing();
+  await directory.run(directory.checkpoint());
+  await directory.losePower();
+  expect([directory.warnings, await directory.walFiles()]).toEqual([[FAILED], []]);
+});

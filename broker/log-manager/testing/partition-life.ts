@@ -46,8 +46,6 @@ export class PartitionLife {
   #isDamaged = false;
   /** No record was acknowledged since the creation or a truncation, so a power loss may undo a change of names. */
   #areNamesUnsynced = true;
-  /** A truncation has failed, so a power loss may undo it even after the log was recovered. */
-  #hasCutFailed = false;
   #syncedEndAtFailure = FIRST_OFFSET;
   #epoch = 0;
   #serial = 0;
@@ -85,7 +83,7 @@ export class PartitionLife {
     await (this.#isDamaged ? this.#promised.checkReadable(log) : this.#promised.check(log));
     // No other replica could supply the damaged records.
     const isDamaged = this.#isDamaged || log.damage.ranges.length > 0;
-    if (isDamaged || this.#hasCutFailed) return await this.#recreate(log, "remove");
+    if (isDamaged) return await this.#recreate(log, "remove");
     this.#promised.continueWith(log);
     this.#epoch++;
     this.#isPaused = false;
@@ -122,7 +120,6 @@ export class PartitionLife {
       await this.#operate(log);
     } catch (error) {
       if (this.log?.hasFailed !== true || this.#process.isDead) throw error;
-      this.#hasCutFailed = this.#isPaused && this.#areNamesUnsynced;
     }
   }
 
@@ -213,7 +210,6 @@ export class PartitionLife {
     this.cause = cause;
     this.#promised.restartAt(0);
     this.#isDamaged = false;
-    this.#hasCutFailed = false;
     this.#areNamesUnsynced = true;
     await this.#open(log.folder);
   }

@@ -16,7 +16,8 @@ const BLOCK_BYTES = 1024 * 1024;
  */
 export async function rewriteTail(folder: LogFolder, segments: readonly Segment[], from: Offset): Promise<void> {
   for (const [index, segment] of segments.entries()) {
-    if (segment.isEmpty || (segments[index + 1]?.baseOffset ?? Infinity) <= from) continue;
+    // An empty file is synced too: the fsync that failed may have been that of its truncation.
+    if (!segment.isOnDisk || (segments[index + 1]?.baseOffset ?? Infinity) <= from) continue;
     const { position } = await placeBefore(folder.shared, segment, from);
     await folder.shared.files.useExisting(segment.path, async (file) => {
       await rewriteBytes(file, { from: position, to: file.sizeBytes });

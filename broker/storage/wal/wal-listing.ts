@@ -65,12 +65,15 @@ export class WalListing {
     for (const [folder, number] of this.#unsavedEnds) if (number <= endCount) this.#unsavedEnds.delete(folder);
   }
 
-  /** Stops listing a file without members. `remove` deletes it, durably. */
+  /** Stops listing a file without members. `remove` deletes it, durably. If that fails, it is listed again. */
   async drop(file: WalFile, remove: () => Promise<void>): Promise<void> {
     if (!this.files.delete(file)) return;
     this.#doomedCount++;
     try {
       await remove();
+    } catch (error) {
+      this.files.add(file);
+      throw error;
     } finally {
       this.#doomedCount--;
       this.#checkpoint.noteWalChange();

@@ -226,12 +226,20 @@ export class WalRecovery {
     }
   }
 
+  #isUnused(file: WalFile): boolean {
+    return file.members.size === 0 && file !== this.inUse;
+  }
+
+  get hasUnused(): boolean {
+    return this.#host.listing.files.values().some((file) => this.#isUnused(file));
+  }
+
   /** Deletes the files whose entries have all ended. */
   async removeUnused(): Promise<void> {
     const { disk, listing } = this.#host;
     await this.#turns.pass(async () => {
       for (const file of [...listing.files]) {
-        if (file.members.size > 0 || file === this.inUse) continue;
+        if (!this.#isUnused(file)) continue;
         await listing.drop(file, async () => {
           // On a full disk, only the deletion makes room for the checkpoint. A crash in between reports intact logs as
           // possibly incomplete.

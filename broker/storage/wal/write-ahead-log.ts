@@ -48,7 +48,7 @@ export class WriteAheadLog implements LinkHost {
   #ring: Ring | null = null;
   readonly #members = new Set<RingMember>();
   #nextMemberId = 1;
-  /** The life of one ring, from its creation to its deletion; null between two. Never rejects. */
+  /** The life of one ring, from its creation to its deletion, or a retry of that; otherwise null. Never rejects. */
   #life: Promise<void> | null = null;
   #busy = { sinceMs: 0, writes: 0 };
   /** After a failure, no ring is created for a while. */
@@ -76,11 +76,19 @@ export class WriteAheadLog implements LinkHost {
     this.#options = null;
     this.#stopRing();
     await this.#life;
+    if (this.recovery.hasUnused) await this.#retryDeletion();
   }
 
   /** `spareBytes` can be used before producers are throttled. */
   onSpaceChecked(space: { isShort: boolean; spareBytes: number }): void {
     this.#space = space;
+    const isIdle = this.#options !== null && this.#life === null && this.#host.clock.monotonic() >= this.#restUntilMs;
+    if (isIdle && this.recovery.hasUnused) this.#life = this.#retryDeletion().finally(() => (this.#life = null));
+  }
+
+  /** A file that an error has left takes space, and may hold deleted records. */
+  #retryDeletion(): Promise<void> {
+    return this.recovery.removeUnused().catch((error: unknown) => this.#onFailure(error));
   }
 
   /**
