@@ -177,7 +177,7 @@ chaos: setup ## Run histories with damage, network partitions and power loss (MI
 		$(if $(STORE),--store)
 
 .PHONY: chaos-wal
-chaos-wal: setup ## Test power losses and a rollback with a write-ahead log (S=rollback, SEED=n, ARGS=...; needs Go)
+chaos-wal: setup ## Test power losses, damage and rollbacks with a write-ahead log (S=rollback, SEED=n, ARGS=...; needs Go)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/wal/main.ts $(GIVEN_SEED) $(ARGS) $(S)
 
 .PHONY: degraded

@@ -1,7 +1,7 @@
 /*
  * node test/chaos/wal/main.ts [--seed N] [--from COMMIT] [SCENARIO...]
- * Power losses and rollbacks of real brokers that use their write-ahead logs. Exit code 1 on a failure; data and logs
- * stay in .cache/chaos/ then.
+ * Power losses, damage and rollbacks of real brokers that use their write-ahead logs. Exit code 1 on a failure;
+ * data and logs stay in .cache/chaos/ then.
  */
 import { randomInt } from "node:crypto";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
@@ -14,11 +14,13 @@ import { print } from "../../harness/histories/workload.ts";
 import { SeededRandom } from "../../harness/random.ts";
 import { root } from "../../harness/root.ts";
 import { tiedToThisProcess } from "../member.ts";
+import { reportDamage } from "./damage.ts";
 import { catchEarlyAcknowledgement, survivePowerLosses } from "./power-losses.ts";
-import { rollBack } from "./rollback.ts";
+import { rollBack, rollBackToFirstRelease } from "./rollback.ts";
 import { SyncedCluster, type SyncedOptions } from "./synced-cluster.ts";
 
 const LAST_WITHOUT_WAL = "4770da8";
+const FIRST_RELEASE = "2a462ab";
 
 interface Scenario extends Omit<SyncedOptions, "directory"> {
   readonly play: (synced: SyncedCluster) => Promise<void>;
@@ -38,6 +40,11 @@ function scenariosOf({ seed, release }: { seed: number; release: string }): Map<
     ["three-brokers", { brokerCount: 3, play: losePower }],
     ["one-broker", { brokerCount: 1, play: losePower }],
     ["rollback", { brokerCount: 1, play: (synced) => rollBack(synced, releasedCheckout(release)) }],
+    [
+      "first-release",
+      { brokerCount: 1, play: (synced) => rollBackToFirstRelease(synced, releasedCheckout(FIRST_RELEASE)) },
+    ],
+    ["damage", { brokerCount: 1, play: reportDamage }],
   ]);
 }
 

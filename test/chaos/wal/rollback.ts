@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
@@ -16,6 +17,7 @@ import type { SyncedCluster } from "./synced-cluster.ts";
 /** Synced, but not written while the write-ahead log exists. */
 const IDLE_TOPIC = "idle";
 const IDLE_PARTITIONS = 4;
+const REFUSAL_MS_MAX = 30_000;
 
 const keysOf = (partitions: readonly PartitionName[]): string[] => partitions.map(partitionKey).sort();
 
@@ -89,6 +91,27 @@ export async function rollBack(synced: SyncedCluster, checkout: string): Promise
     retriesErrors: true,
   });
   print(`after the next upgrade: nothing replayed, ${absent.length} records set aside`);
+}
+
+/** Version 0.1.0 cannot report the partitions of a write-ahead log, so it must not start before the replay. */
+export async function rollBackToFirstRelease(synced: SyncedCluster, checkout: string): Promise<void> {
+  const { cluster, load } = synced;
+  const broker = cluster.brokers[0]!;
+  await load.during(() =>
+    synced.untilWalIsUsed().then(() => synced.losePower({ stalls: false, writtenBack: () => 0 })),
+  );
+  const absent = load.absentFromSegments();
+  assert(absent.length > 0, "the segments had every acknowledged record, so nothing was tested");
+  const args = [path.join(checkout, "broker/main.ts"), broker.options.command.args.at(-1)!];
+  const refused = spawnSync(process.execPath, args, { encoding: "utf8", timeout: REFUSAL_MS_MAX });
+  assert.match(refused.stdout + refused.stderr, /meta\.properties in the data folder is unreadable/);
+  print(`after a power loss: the release exits with code ${refused.status}`);
+
+  await synced.startBrokers();
+  await load.during(() => synced.untilWalIsUsed().then(() => broker.stop("SIGTERM")));
+  const expectAllRecords = async (): Promise<void> => assert.deepEqual(await load.unreadable(), []);
+  assert.deepEqual(await runReleased(cluster, checkout, expectAllRecords), []);
+  print(`after a replay of ${absent.length} records and a clean shutdown: the release serves every record`);
 }
 
 function areSetAside({ options: { directory } }: Member, records: readonly string[]): boolean {

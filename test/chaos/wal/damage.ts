@@ -1,0 +1,39 @@
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { walFileName } from "../../../broker/storage/wal/commit-format.ts";
+import { print } from "../../harness/histories/workload.ts";
+import { verify } from "../cluster.ts";
+import { BUSY_TOPIC } from "./ledger-load.ts";
+import { walFileIdsOf } from "./stored-wal.ts";
+import type { SyncedCluster } from "./synced-cluster.ts";
+
+const partitionOf = (record: string): string => record.split("-").at(-1)!;
+
+/** The only broker loses power, and one bit flips in the only copy of an acknowledged record. */
+export async function reportDamage(synced: SyncedCluster): Promise<void> {
+  const { cluster, load } = synced;
+  const broker = cluster.brokers[0]!;
+  const uncleanElections = async (): Promise<number> => (await cluster.status())!.uncleanElections;
+  await load.during(() =>
+    synced.untilWalIsUsed().then(() => synced.losePower({ stalls: false, writtenBack: () => 0 })),
+  );
+  const record = load.absentFromSegments().at(-1);
+  assert(record !== undefined, "the segments had every acknowledged record, so nothing was tested");
+  const file = path.join(broker.options.directory, walFileName(walFileIdsOf(broker)[0]!));
+  const content = readFileSync(file);
+  content[content.indexOf(`${record}.`)]! ^= 1;
+  writeFileSync(file, content);
+
+  const { code, out } = await verify(broker);
+  const folders = Array.from(out.matchAll(/the last records of (\S+) may be missing/g), ([, folder]) => folder);
+  assert.deepEqual({ code, folders }, { code: 1, folders: [`${BUSY_TOPIC}-${partitionOf(record)}`] });
+  assert(readFileSync(file).equals(content), "tidemark verify has changed the write-ahead log");
+
+  const electionsBefore = await uncleanElections();
+  await synced.startBrokers();
+  assert.equal((await uncleanElections()) - electionsBefore, 1, "exactly one partition reports a possible loss");
+  const lost = await load.unreadable();
+  assert.deepEqual(new Set(lost.map(partitionOf)), new Set([partitionOf(record)]));
+  print(`a damaged entry: ${folders[0]} is reported and lacks ${lost.length} records; the other partitions lack none`);
+}
