@@ -14,10 +14,10 @@ const NO_END = offset(Number.MAX_SAFE_INTEGER);
 type ExtendedReplica = Pick<Replica, "log" | "rowOrNull" | "isClosed" | "maintain">;
 type Run = readonly Uint8Array[];
 
-/** The response to a request with `wantsStranded`. */
-export const strandedSupply = (batches: readonly Uint8Array[]): Supply =>
+/** The response to a request with `wantsStranded`. @param nextStart  where the pending copies have batches again */
+export const strandedSupply = (batches: readonly Uint8Array[], nextStart: Offset = NO_END): Supply =>
   batches.length === 0
-    ? { kind: "missing", to: NO_END }
+    ? { kind: "missing", to: nextStart }
     : {
         kind: "batches",
         batches,
@@ -61,6 +61,7 @@ async function runsAt(sources: readonly Source[], from: Offset): Promise<{ runs:
 /**
  * The leader epoch that begins at the log end, or −1. A source confirms it with the log's last batch, which shows that
  * the logs have not diverged, followed by two batches of that epoch, because no CRC covers the epoch of a single one.
+ * Without such a source, the same single batch on two disks confirms it.
  */
 async function nextEpoch(
   { log }: ExtendedReplica,
@@ -70,10 +71,12 @@ async function nextEpoch(
   const [last] = log.logEnd > log.copyStart ? await log.read(plusRecords(log.logEnd, -1), limits) : [];
   if (last === undefined) return { epoch: NO_EPOCH, isComplete: true };
   const { runs, isComplete } = await runsAt(sources, baseOffsetOf(last, 0));
-  const [epoch = NO_EPOCH, ...others] = runs.flatMap(([same, first, second]) => {
-    if (second === undefined || Buffer.compare(same!, last) !== 0) return [];
-    return leaderEpochOf(first!, 0) === leaderEpochOf(second, 0) ? [leaderEpochOf(second, 0)] : [];
-  });
+  const continuing = runs.filter((run) => run.length > 1 && Buffer.compare(run[0]!, last) === 0);
+  const confirmed = continuing.filter(
+    ([, first, second]) => second !== undefined && leaderEpochOf(first!, 0) === leaderEpochOf(second, 0),
+  );
+  const witnesses = confirmed.length === 0 && continuing.length > 1 ? continuing : confirmed;
+  const [epoch = NO_EPOCH, ...others] = witnesses.map(([, first]) => leaderEpochOf(first!, 0));
   return { epoch: others.every((other) => other === epoch) ? epoch : NO_EPOCH, isComplete };
 }
 

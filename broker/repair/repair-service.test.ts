@@ -4,6 +4,7 @@ import { type BrokerId, leaderEpoch, offset } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import type { Network } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
+import { baseOffsetOf } from "#protocol/records/record-batch.ts";
 import { DiskStore } from "../replication/testing/disk-store.ts";
 import { TestCluster, TOPIC } from "../replication/testing/test-cluster.ts";
 import { logName } from "../storage/files/file-names.ts";
@@ -30,6 +31,8 @@ class Brokers {
   readonly services = new Map<number, RepairService>();
   /** `old`: a version without repair. `silent`: it accepts the exchange and never responds. */
   readonly faults = new Map<number, "old" | "silent">();
+  /** The batches in each broker's pending copies. */
+  readonly pending = new Map<number, Uint8Array[]>();
   readonly logged: string[] = [];
   exchanges = 0;
 
@@ -85,6 +88,7 @@ class Brokers {
     const { cluster } = this;
     const replicas = cluster.manager(id);
     const topicByName = () => replicas.cluster.topic(TOPIC);
+    const pending = () => this.pending.get(id) ?? [];
     const logger = { ...silent, info: (message: string) => void this.logged.push(message) };
     const service = new RepairService(
       { clock: cluster.clock, network: this.#network(), logger },
@@ -93,7 +97,15 @@ class Brokers {
         replicas,
         cluster: { ...replicas.cluster, topicByName },
         quarantine: cluster.replica(id).log.repair.core.folder.shared.quarantine,
-        stranded: { read: async () => [], keep: async () => undefined, reportWithin: async () => undefined },
+        stranded: {
+          read: async (_, from) => pending().filter((batch) => baseOffsetOf(batch, 0) === from),
+          startAfter: async (_, from) =>
+            pending()
+              .map((batch) => baseOffsetOf(batch, 0))
+              .find((start) => start > from),
+          keep: async () => undefined,
+          reportWithin: async () => undefined,
+        },
         onBug: (error) => void cluster.failures.push(error),
       },
     );
@@ -133,6 +145,16 @@ test("a removed replica supplies the records that no replica has intact", async 
   const [replicas, removed] = [[1] as BrokerId[], [2, 3] as BrokerId[]];
   const damaged = [{ broker: replicas[0]!, ranges: [SECOND] }];
   await brokers.cluster.commit({ replicas, isr: replicas, removed, damaged, leaderEpoch: leaderEpoch(2) });
+  brokers.faults.set(2, "old");
+  await brokers.damage(1);
+  await brokers.cluster.clock.advance(10);
+  expect(await brokers.values(1)).toEqual(VALUES);
+});
+
+test.each([1, 3])("a pending copy on broker %d supplies the records that no log has intact", async (holder) => {
+  const brokers = await Brokers.start({ without: 3 });
+  const intact = await brokers.cluster.replica(2).log.read(SECOND.from, { endOffset: SECOND.to, maxBytes: 1000 });
+  brokers.pending.set(holder, intact);
   brokers.faults.set(2, "old");
   await brokers.damage(1);
   await brokers.cluster.clock.advance(10);

@@ -1,7 +1,7 @@
 import type { BackoffLimits } from "#base/backoff.ts";
 import { type Clock, sleep } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import type { BrokerId } from "#base/ids.ts";
+import type { BrokerId, Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { commonRanges, covers, describeRanges, type OffsetRanges, withRange } from "#base/offset-ranges.ts";
 import { Semaphore } from "#base/semaphore.ts";
@@ -37,7 +37,7 @@ const BACKOFF: BackoffLimits = { minMs: 100, maxMs: 30_000 };
 export interface RepairHost extends Pick<SweepHost, "tasks" | "quarantine" | "onBug"> {
   readonly replicas: Pick<ReplicaManager, "me" | "clusterId" | "get" | "getByName" | "replicas">;
   readonly cluster: ClusterView & SweepHost["cluster"];
-  readonly stranded: Pick<PendingCopies, "read" | "keep" | "reportWithin">;
+  readonly stranded: Pick<PendingCopies, "read" | "startAfter" | "keep" | "reportWithin">;
 }
 
 /** Counters since the start of the broker. */
@@ -137,8 +137,7 @@ export class RepairService implements Service {
       const replica = this.#host.replicas.get(topicId, partition);
       if (replica === undefined) continue;
       const { topic, log } = replica;
-      const own: Source = async ({ from }) => strandedSupply(await this.#host.stranded.read(replica, from));
-      const sources = extendFrom.map((id) => (id === this.#host.replicas.me ? own : this.#sourceAt(id, replica)));
+      const sources = extendFrom.map((id) => this.#strandedSourceAt(id, replica));
       const from = log.logEnd;
       try {
         const untilMs = this.#clock.monotonic() + EXTENSION_MS_MAX;
@@ -171,10 +170,16 @@ export class RepairService implements Service {
     const replica =
       clusterId === this.#host.replicas.clusterId() ? this.#host.replicas.get(topicId, partition) : undefined;
     if (replica === undefined) return null;
-    if (request.wantsStranded === true) return strandedSupply(await this.#host.stranded.read(replica, request.from));
+    if (request.wantsStranded === true) return await this.#supplyStranded(replica, request.from);
     if (request.wantsStart !== true) return await replica.log.repair.supply(request, replica.highWatermark);
     const { to } = request;
     return { kind: "missing", to, start: suppliedStart(replica, { to, isInSync: this.#isInSync(replica) }) };
+  }
+
+  async #supplyStranded(replica: Replica, from: Offset): Promise<Supply> {
+    const { stranded } = this.#host;
+    const batches = await stranded.read(replica, from);
+    return strandedSupply(batches, batches.length === 0 ? await stranded.startAfter(replica, from) : undefined);
   }
 
   #isInSync({ rowOrNull }: Replica): boolean {
@@ -221,7 +226,7 @@ export class RepairService implements Service {
       report: (range) => this.#host.stranded.reportWithin(replica, range),
     };
     const request = { sources, highWatermark, deletedEnd: start.propagated, skip: job.skip, follower, keeper };
-    const outcome = await log.repair.attempt(request);
+    const outcome = await log.repair.attempt({ ...request, stranded: this.#strandedSourcesOf(replica) });
     job.skip = commonRanges(job.skip, log.damage.ranges);
     if (this.#state === "running") this.#report(replica, job, outcome);
   }
@@ -249,6 +254,25 @@ export class RepairService implements Service {
     return keepers.map(
       (id) => async (request) => (await this.#sourceAt(id, replica)(request)) ?? { kind: "missing", to: request.to },
     );
+  }
+
+  /** The pending copies of the running replicas. A replica that needs the damaged range keeps its copy pending. */
+  #strandedSourcesOf(replica: Replica): Source[] {
+    const { cluster } = this.#host;
+    const row = cluster.partition(replica.topicId, replica.partition);
+    const holders = row?.replicas.filter((id) => !isDeclaredLost(row, id) && cluster.broker(id)?.isFenced === false);
+    return (holders ?? []).map((id) => this.#strandedSourceAt(id, replica));
+  }
+
+  #strandedSourceAt(id: BrokerId, replica: Replica): Source {
+    const peer = this.#sourceAt(id, replica);
+    if (id !== this.#host.replicas.me) return (request) => peer({ ...request, wantsStranded: true });
+    // An unreadable copy counts as a source that does not respond. An error would prevent every skip.
+    return ({ from }) =>
+      this.#supplyStranded(replica, from).catch((error: unknown) => {
+        if (!isTidemarkError(error)) throw error;
+        return null;
+      });
   }
 
   #sourceAt(id: BrokerId, { topicId, partition }: Replica): Source {

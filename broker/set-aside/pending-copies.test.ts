@@ -213,6 +213,23 @@ test.each([
   expect(valuesOf([disk.contentOf(SEGMENT)!]).join("")).toBe(values);
 });
 
+test.each([
+  ["continues if two replicas have the same single batch", 1, "abcd"],
+  ["stops if their single batches differ in the epoch", 2, "abc"],
+])("at a leader change, the extension of a log %s", async (_, epoch, values) => {
+  const disk = await withLostWrites({ lost: [3, 4, 5] });
+  const withEpoch = async (epoch: number) => await start(await withLostWrites({ lost: [1, 4], epochStart: 3, epoch }));
+  const others = [await withEpoch(1), await withEpoch(epoch)];
+  await (await start(disk)).extend(others.map(({ source }) => source));
+  expect(valuesOf([disk.contentOf(SEGMENT)!]).join("")).toBe(values);
+});
+
+test("a pending copy names the offset at which it has batches again", async () => {
+  const { pending } = await start(await withLostWrites());
+  const starts = await Promise.all([1, 3, 4].map((from) => pending.startAfter(NAME, offset(from))));
+  expect(starts).toEqual([2, 4, undefined]);
+});
+
 test("the extension of a log is retried if a replica does not respond", async () => {
   const { extend, source } = await start(await withLostWrites());
   expect(await extend([source, async () => null])).toBe("retry");

@@ -27,7 +27,7 @@ import type { StrandedBatch } from "../storage/recovery/stranded-batches.ts";
 import { batchPositions, lastOffsetOf, leaderEpochOf } from "#protocol/records/record-batch.ts";
 import type { Scheduler } from "../tasks/scheduler.ts";
 import type { Task } from "../tasks/task.ts";
-import { deleteCopy, forEachSegment } from "./copy-files.ts";
+import { deleteCopy, forEachSegment, segmentsIn } from "./copy-files.ts";
 import { type CopyName, directoryOf } from "./copy-name.ts";
 import { type Cursor, readFrom, readPage } from "./copy-reader.ts";
 import type { LeaderLog } from "./leader-log.ts";
@@ -157,6 +157,17 @@ export class PendingCopies {
         if (batches.length > 0) return batches;
       }
       return [];
+    });
+  }
+
+  /** The lowest offset above `from` at which consecutive batches start. @throws TidemarkError for a disk error */
+  startAfter(partition: PartitionName, from: Offset): Promise<Offset | undefined> {
+    return this.#turns.pass(async () => {
+      const starts: Offset[] = [];
+      for (const copy of this.#copies.get(partitionKey(partition)) ?? []) {
+        if (copy.lastEpoch !== NO_EPOCH) starts.push(...(await segmentsIn(this.#host.disk, directoryOf(copy))));
+      }
+      return starts.sort((one, other) => one - other).find((start) => start > from);
     });
   }
 

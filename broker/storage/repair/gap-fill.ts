@@ -52,6 +52,7 @@ function nextOffset(found: readonly Found[], range: OffsetRange): Offset {
 /** Assembles the batches for one gap from the other replicas (docs/adr/0042). */
 export class GapFill {
   readonly #peers: readonly SourceCursor[];
+  readonly #stranded: readonly SourceCursor[];
   readonly #isCompacted: boolean;
   /** Below this offset, local compaction may have removed aborted records together with their `.txnindex` entry. */
   readonly #supersededEnd: Offset;
@@ -60,8 +61,14 @@ export class GapFill {
   /** By key, the offset of the last tombstone after the gap that the local log no longer has. */
   readonly #tombstones = new Map<string, number>();
 
-  constructor(peers: readonly SourceCursor[], local: { isCompacted: boolean; supersededEnd: Offset }) {
+  /** @param stranded  the replicas' pending copies, for the offsets that no log has */
+  constructor(
+    peers: readonly SourceCursor[],
+    local: { isCompacted: boolean; supersededEnd: Offset },
+    stranded: readonly SourceCursor[] = [],
+  ) {
     this.#peers = peers;
+    this.#stranded = stranded;
     this.#isCompacted = local.isCompacted;
     this.#supersededEnd = local.supersededEnd;
   }
@@ -135,7 +142,18 @@ export class GapFill {
       if (!this.#isCompacted && one.kind === "copy" && !isReduced(one.batch)) return [one];
       found.push(one);
     }
-    return found;
+    // A pending copy is never compacted, so it may have a value whose tombstone is gone.
+    const mayBeCompacted = range.from < higherOffset(this.#removedEnd, this.#supersededEnd);
+    if (mayBeCompacted || found.some(({ kind }) => kind !== "missing")) return found;
+    return [...found, ...(await this.#askStranded(range))];
+  }
+
+  async #askStranded(range: OffsetRange): Promise<Found[]> {
+    const found = await askAll(this.#stranded, range);
+    const copies = copiesIn(found);
+    // A compacted batch depends on later records that may be lost. Of two different batches, one is misplaced.
+    const isUsable = copies.every(({ batch }) => !isReduced(batch) && Buffer.compare(batch, copies[0]!.batch) === 0);
+    return found.map((one) => (isUsable && one.kind === "copy" ? one : { kind: "missing", end: one.end }));
   }
 
   /** Null if no replica has a usable copy of the batch that ends at `end`. */

@@ -30,6 +30,8 @@ export interface BatchKeeper {
 export interface RepairRequest {
   /** All other replicas of the partition, in the order in which they are asked. */
   readonly sources: readonly Source[];
+  /** The pending copies of the replicas, including this one. They supply only what no log has (docs/adr/0053). */
+  readonly stranded?: readonly Source[];
   readonly highWatermark: Offset;
   /** The records below this offset stay deleted after a crash: the log start is confirmed and stored. Omitted: 0. */
   readonly deletedEnd?: Offset;
@@ -77,6 +79,7 @@ export class RepairAttempt {
   readonly #request: AttemptRequest;
   readonly #receiver: Receiver;
   readonly #peers: readonly SourceCursor[];
+  readonly #stranded: readonly SourceCursor[];
   /** Where the last write ended. A survey can start there, although the index has no entry for it yet. */
   #written: { readonly segment: Segment; readonly next: Place } | null = null;
   #skippedElsewhere: OffsetRanges = [];
@@ -101,6 +104,8 @@ export class RepairAttempt {
     // Requested only if needed: a source may have to verify its transaction indexes first.
     const withTransactions = repair.isCompacted;
     this.#peers = request.sources.map((source) => new SourceCursor(source, this.#receiver, { withTransactions }));
+    const { stranded = [] } = request;
+    this.#stranded = stranded.map((source) => new SourceCursor(source, this.#receiver, { withTransactions: false }));
   }
 
   /**
@@ -156,7 +161,7 @@ export class RepairAttempt {
 
   async #fill(first: Located, { from, to }: OffsetRange): Promise<void> {
     const { isCompacted, compaction } = this.#repair;
-    const fill = new GapFill(this.#peers, { isCompacted, supersededEnd: compaction.supersededEnd });
+    const fill = new GapFill(this.#peers, { isCompacted, supersededEnd: compaction.supersededEnd }, this.#stranded);
     const state = { fill, isPrefixReady: false };
     let isCompared = !isCompacted;
     for (let found: Located | null = first, at = from; found !== null && at < to; ) {
