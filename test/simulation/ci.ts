@@ -3,7 +3,7 @@ import { parseArgs } from "node:util";
 import { inParallel } from "./pool.ts";
 import { findInjectedBug, type SearchResult } from "./plants.ts";
 import { injectedBugs } from "./plants/plants.ts";
-import { type KnownSeed, seeds, tieredSeeds } from "./seeds.ts";
+import { damagedWalSeeds, type KnownSeed, seeds, tieredSeeds } from "./seeds.ts";
 import { jobsOf, Tally } from "./tally.ts";
 
 /*
@@ -38,6 +38,7 @@ const SHARES = [
 
 const KNOWN_SEEDS: Readonly<Record<string, readonly KnownSeed[]>> = {
   tiering: tieredSeeds,
+  "wal+damage": damagedWalSeeds,
   // A few fresh seeds may lack the events that the checks of coverage require.
   "healing+damage": [{ seed: 1, story: "healing moves" }],
   schemas: [{ seed: 2, story: "a rewritten registry" }],

@@ -78,3 +78,9 @@ export const tieredSeeds: readonly KnownSeed[] = [
   { seed: 16, story: "an ELR member could lead without the records that the leader had taken from the store" },
   { seed: 34, story: "a manifest named a remote segment that never existed, after retention overtook the uploads" },
 ];
+
+/** The same as `seeds`, for runs `--with wal --with damage`. */
+export const damagedWalSeeds: readonly KnownSeed[] = [
+  { seed: 5162, story: "repair ignored a follower's pending copy, which had the last intact copy of a record" },
+  { seed: 5244, story: "a log was not extended with the first batch of an epoch, although two replicas had it" },
+];
