@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { once } from "node:events";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { type AddressInfo, connect, createServer } from "node:net";
+import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { partitionKey } from "#base/ids.ts";
-import type { PartitionName, Registration } from "#contract/control.ts";
+import type { PartitionName } from "#contract/control.ts";
 import { until } from "#testing/until.ts";
 import { print } from "../../harness/histories/workload.ts";
 import type { ChaosCluster } from "../cluster.ts";
@@ -21,29 +19,27 @@ const REFUSAL_MS_MAX = 30_000;
 
 const keysOf = (partitions: readonly PartitionName[]): string[] => partitions.map(partitionKey).sort();
 
-/** Runs the broker of `checkout` during `work`. Returns the partitions that its registration reports as incomplete. */
+/** The leader epoch of each partition's last lossy election. */
+async function lossyEpochs(cluster: ChaosCluster): Promise<Map<string, number | undefined>> {
+  const status = await cluster.status();
+  assert(status !== null, "the controller does not respond");
+  return new Map(status.partitions.map((row) => [partitionKey(row), row.lossyEpoch]));
+}
+
+/**
+ * Runs the broker of `checkout` during `work`. Returns the partitions that it has reported as incomplete: it is their
+ * only replica, so each has had a lossy election.
+ */
 async function runReleased(cluster: ChaosCluster, checkout: string, work: () => Promise<void>): Promise<string[]> {
   const broker = cluster.brokers[0]!;
-  let sent = "";
-  const proxy = createServer((fromBroker) => {
-    const toController = connect(cluster.controller.options.http);
-    fromBroker.on("data", (bytes: Buffer) => (sent += bytes.toString()));
-    fromBroker.on("error", () => toController.destroy()).pipe(toController);
-    toController.on("error", () => fromBroker.destroy()).pipe(fromBroker);
-  });
-  await once(proxy.listen(0, "127.0.0.1"), "listening");
-  const { command, directory } = broker.options;
-  const options = JSON.parse(readFileSync(command.args.at(-1)!, "utf8")) as object;
-  const controller = { host: "127.0.0.1", port: (proxy.address() as AddressInfo).port };
-  const optionsFile = `${directory}.released.json`;
-  writeFileSync(optionsFile, JSON.stringify({ ...options, controller }));
-  broker.start({ ...command, args: command.args.toSpliced(-2, 2, path.join(checkout, "broker/main.ts"), optionsFile) });
+  const { command } = broker.options;
+  const before = await lossyEpochs(cluster);
+  broker.start({ ...command, args: command.args.with(-2, path.join(checkout, "broker/main.ts")) });
   await cluster.untilHealthy();
   await work();
+  const after = await lossyEpochs(cluster);
   await broker.stop("SIGTERM");
-  proxy.close();
-  const registration = sent.split("\n").find((line) => line.includes('"cleanStopOf"'));
-  return keysOf((JSON.parse(registration!) as Registration).damaged);
+  return [...after.keys()].filter((key) => after.get(key) !== before.get(key)).sort();
 }
 
 /** Rolls the only broker back to the release in `checkout`, after a clean shutdown and after a power loss. */
