@@ -24,6 +24,14 @@ test.each([
   ["topics list --output = j", "json"],
   ["groups reset billing --dry-run --top", "--topic"],
   ["groups reset billing --to -", ""],
+  ["consume orders --offset ", "beginning end"],
+  ["consume orders --format k", "key-value"],
+  ["consume orders --format =", "value key-value json"],
+  ["schemas compatibility --set FU", "FULL FULL_TRANSITIVE"],
+  ["topics create orders --config cleanup", "cleanup.policy="],
+  ["--prof", "--profile"],
+  ["--data groups top", "topics"],
+  ["--bootstrap a : 1 topics --data = list cr", "create"],
   ["completion ", "bash zsh fish"],
 ])("bash completes `%s` with `%s`", (line, expected) => {
   expect(completed(line)).toBe(expected);

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { flagsIn, optionOf, subcommandOf } from "./terminal/command-options.ts";
 
 /*
  * Kafka's tools name the action and its subject with options: `kafka-topics.sh --describe --topic orders`. Arguments in
@@ -28,33 +29,36 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   "--operation": "operation",
 };
 
-/** Options of Kafka's tools that have no direct counterpart, and what to use instead. */
-const HINTS: Readonly<Record<string, string>> = {
-  "--zookeeper": "specify the brokers with --bootstrap-server",
-  "--entity-type": "use --topic, --broker or --group; `tidemark users` and `tidemark quotas` have the other entities",
-  "--entity-name": "use --topic, --broker or --group; `tidemark users` and `tidemark quotas` have the other entities",
-  "--add-config": "use `tidemark configs set KEY=VALUE`",
-  "--delete-config": "use `tidemark configs unset KEY`",
-  "--reset-offsets": "use `tidemark groups reset`, which commits at once unless --dry-run is given",
-  "--execute": "commands take effect at once; omit it",
-  "--property": "use --format, --key-separator or --header",
-  "--isolation-level": "the default is read_committed; --uncommitted reads everything",
-  "--resource-pattern-type": "the default is literal; use --prefix for prefixed",
-  "--allow-host": "use --host",
-  "--deny-host": "use --host",
+const ENTITY_HINTS = [
+  "use --topic, --broker or --group; `tidemark users` and `tidemark quotas` have the other entities",
+  "use --user, --client-id or --ip",
+];
+
+/**
+ * Options of Kafka's tools that have no direct counterpart, and what to use instead. A command prints the first hint
+ * whose options it accepts.
+ */
+export const HINTS: Readonly<Record<string, readonly string[]>> = {
+  "--zookeeper": ["specify the brokers with --bootstrap-server"],
+  "--entity-type": ENTITY_HINTS,
+  "--entity-name": ENTITY_HINTS,
+  "--add-config": ["use `tidemark configs set KEY=VALUE`"],
+  "--delete-config": ["use `tidemark configs unset KEY`"],
+  "--reset-offsets": ["use `tidemark groups reset`, which commits at once, or `tidemark groups reset --dry-run`"],
+  "--execute": ["commands take effect at once; omit it"],
+  "--property": ["use --format, --key-separator or --header", "use --format"],
+  "--isolation-level": ["the default is read_committed; --uncommitted reads everything"],
+  "--resource-pattern-type": ["the default is literal; use --prefix for prefixed"],
+  "--allow-host": ["use --host"],
+  "--deny-host": ["use --host"],
 };
-
-const isNamed = (command: Command, word: string): boolean => [command.name(), ...command.aliases()].includes(word);
-
-const optionOf = (command: Command, flag: string) =>
-  command.options.find(({ long, short }) => flag === long || flag === short);
 
 /** The subcommand that `words` name first, or with an option such as `--list` anywhere; and the other words. */
 function actionIn(group: Command, words: readonly string[]): { action: Command; rest: string[] } | null {
   const isOptionFirst = words[0]?.startsWith("--") === true;
   for (const [at, word] of (isOptionFirst ? words : words.slice(0, 1)).entries()) {
     if (word.startsWith("--") !== isOptionFirst) continue;
-    const action = group.commands.find((one) => isNamed(one, word.replace(/^--/, "")));
+    const action = subcommandOf(group, word.replace(/^--/, ""));
     if (action !== undefined) return { action, rest: words.toSpliced(at, 1) };
   }
   return null;
@@ -94,7 +98,10 @@ function translated(command: Command, words: readonly string[]): string[] {
 }
 
 function rejectWithHint(command: Command, flag: string): void {
-  if (Object.hasOwn(HINTS, flag)) command.error(`unknown option '${flag}': ${HINTS[flag]}`);
+  if (!Object.hasOwn(HINTS, flag)) return;
+  const isAccepted = (own: string): boolean => [command, ...command.commands].some((one) => optionOf(one, own));
+  const hint = HINTS[flag]!.find((text) => flagsIn(text.replaceAll(/`.*?`/g, "")).every(isAccepted));
+  if (hint !== undefined) command.error(`unknown option '${flag}': ${hint}`);
 }
 
 /**
@@ -102,7 +109,7 @@ function rejectWithHint(command: Command, flag: string): void {
  * @throws CommanderError, after printing it, for an option of Kafka's that works differently here.
  */
 export function withOwnSpellings(root: Command, [name = "", ...words]: readonly string[]): string[] {
-  const command = root.commands.find((one) => isNamed(one, name));
+  const command = subcommandOf(root, name);
   if (command === undefined) return name === "" && words.length === 0 ? [] : [name, ...words];
   if (command.commands.length === 0) return [name, ...translated(command, words)];
   const found = actionIn(command, words);

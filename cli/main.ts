@@ -1,10 +1,9 @@
 import { enableCompileCache } from "node:module";
 import { CommanderError } from "commander";
-import { withOwnSpellings } from "./kafka-spellings.ts";
 import { endWithLauncher } from "./local/launch-context.ts";
 import { applyProfile } from "./profiles/apply-profile.ts";
-import { program } from "./program.ts";
-import { exitWith, FAILED, USAGE, warn } from "./terminal/exit.ts";
+import { parse, program } from "./program.ts";
+import { completeAdviceWith, exitWith, FAILED, USAGE, warn } from "./terminal/exit.ts";
 import { watchOptionMistakes } from "./terminal/option-mistakes.ts";
 
 enableCompileCache();
@@ -25,7 +24,13 @@ try {
     for (const mistake of mistakes) warn(`warning: ${mistake}`);
     applyProfile(command, process.env);
   });
-  await root.parseAsync(withOwnSpellings(root, process.argv.slice(2)), { from: "user" });
+  root.hook("preAction", async (_, command) => {
+    const hasOptions = Object.keys(command.opts()).some((key) => command.getOptionValueSource(key) !== "default");
+    if (!hasOptions) return;
+    const { withFollowableAdvice } = await import("./conventions/advice.ts");
+    completeAdviceWith((message) => withFollowableAdvice(command, message));
+  });
+  await parse(root, process.argv.slice(2));
 } catch (error) {
   if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? 0 : USAGE;
   else exitWith(FAILED, error);

@@ -1,4 +1,4 @@
-import { Command, Option } from "commander";
+import { type AddHelpTextContext, Command, Option } from "commander";
 import { VERSION } from "#adapters/version.ts";
 import { adminCommands } from "./admin-commands.ts";
 import { registryOptions } from "./client/registry-options.ts";
@@ -14,8 +14,10 @@ import {
   kubeconfigOption,
   profileOption,
   ONE_LINE_ERRORS,
+  subcommandOf,
   withOutput,
 } from "./terminal/command-options.ts";
+import { withOwnSpellings } from "./kafka-spellings.ts";
 import { perfCommand } from "./perf/command.ts";
 import { portForwardCommand } from "./port-forward/command.ts";
 import { selectionOptions } from "./consume/selection-options.ts";
@@ -97,6 +99,8 @@ export function program(): Command {
   const root = new Command("tidemark")
     .description("A replicated log that speaks the Kafka protocol.")
     .version(VERSION, "--version", "print the version")
+    // `parse` prints the help, so that no other invocation loads it.
+    .configureHelp({ formatHelp: () => "" })
     .configureOutput(ONE_LINE_ERRORS);
   const commands = [
     upCommand(),
@@ -116,4 +120,26 @@ export function program(): Command {
     command.exitOverride();
   }
   return root;
+}
+
+/**
+ * Runs the command that `args` select, or prints its help.
+ * @throws CommanderError after printing the help, the version or a usage error; otherwise what the command throws.
+ */
+export async function parse(root: Command, args: readonly string[]): Promise<void> {
+  const helpRequests: (AddHelpTextContext & { write(text: string): void })[] = [];
+  root.on("beforeAllHelp", (request) => helpRequests.push(request));
+  const isGroup = (subcommandOf(root, args[0] ?? "")?.commands.length ?? 0) > 0;
+  const hasLeadingOption = args[isGroup ? 1 : 0]?.startsWith("--") === true;
+  const words = hasLeadingOption
+    ? (await import("./conventions/leading-options.ts")).withCommandFirst(root, args)
+    : args;
+  try {
+    await root.parseAsync(withOwnSpellings(root, words), { from: "user" });
+  } finally {
+    for (const { command, error, write } of helpRequests) {
+      const { helpText } = await import("./conventions/help.ts");
+      write(helpText(command, (error ? process.stderr : process.stdout).columns));
+    }
+  }
 }

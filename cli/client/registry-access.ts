@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 import { TidemarkError } from "#base/errors.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import type { ClientSecurity } from "../../client/security.ts";
 import { CLIENT_FILE, CLUSTER_FILE, readClusterFile } from "../local/cluster-file.ts";
 import { waitForStart } from "../local/cluster-start.ts";
@@ -37,7 +38,8 @@ export async function registryAccess(options: ClientOptions, urlFlag: string): P
   if (live === null) return directAccess({ name: URL_DEFAULT, endpoints: [endpointOf(URL_DEFAULT, config?.security)] });
   const { schemaRegistry, brokers } = runningCluster(data);
   if (schemaRegistry === undefined) {
-    const says = `the cluster on ${data} has no schema registry; start it with \`tidemark up --schemas\``;
+    const start = shellCommand(["up", "--schemas", ...(isDataNamed ? ["--data", data] : [])]);
+    const says = `the cluster on ${data} has no schema registry; start it with \`${start}\``;
     throw new TidemarkError("REFUSED", says);
   }
   const security = config?.security ?? ownSecurityOf(data);

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import {
   CLUSTER_FILE,
   type ClusterFile,
@@ -21,7 +22,7 @@ const RETRY_BUDGET_MS = 10_000;
 const noCluster = (data: string): TidemarkError =>
   new TidemarkError(
     "PEER_UNREACHABLE",
-    `no cluster is running on ${data}; start it with \`tidemark up --data ${data}\``,
+    `no cluster is running on ${data}; start it with \`${shellCommand(["up", "--data", data])}\``,
   );
 
 /** What runs on a data folder, by its `cluster.json`. */

@@ -1,4 +1,6 @@
 import type { Command, Option } from "commander";
+import { connectionOptionsOf } from "../conventions/command-tree.ts";
+import { commonValuesOf } from "./common-values.ts";
 
 /*
  * Every script reduces the words before the cursor to a position, and looks that position up in a table:
@@ -6,6 +8,8 @@ import type { Command, Option } from "commander";
  *   tidemark topics            a subcommand or an argument follows
  *   tidemark topics list -     an option follows
  *   tidemark topics list -o    that option's value follows
+ *
+ * Connection options and their values may precede a subcommand, and do not change the position.
  *
  * The table is part of the script, so that completion is fast and needs no cluster.
  */
@@ -15,10 +19,13 @@ export interface Word {
   readonly description: string;
 }
 
-export type Candidates = "files" | "profiles" | readonly Word[];
+export type Candidates = "files" | "profiles" | "contexts" | readonly Word[];
 
 /** Prints the profile names, in every shell's syntax. */
 export const LIST_PROFILES = "command tidemark profiles list 2>/dev/null | awk 'NR > 1 { print $1 }'";
+
+/** Prints the context names of the default kubeconfig, if kubectl is installed. It connects to no cluster. */
+export const LIST_CONTEXTS = "env kubectl config get-contexts -o name 2>/dev/null";
 
 /** For bash and zsh. */
 export const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
@@ -27,6 +34,7 @@ const flagsOf = ({ long, short }: Option): string[] => [long, short].filter((fla
 
 function valuesOf(syntax: string, choices: readonly string[] = []): Candidates {
   if (/\bprofile\b/.test(syntax)) return "profiles";
+  if (syntax.startsWith("--context ")) return "contexts";
   if (/\b(files?|directory)\b/.test(syntax)) return "files";
   return choices.map((text) => ({ text, description: "" }));
 }
@@ -41,14 +49,16 @@ function operandsOf({ commands, registeredArguments }: Command): Candidates {
 }
 
 function* positionsOf(command: Command, position: string): Generator<[string, Candidates]> {
-  const options = command.createHelp().visibleOptions(command);
+  const leading = command.commands.length === 0 ? [] : connectionOptionsOf(command);
+  const options = [...command.createHelp().visibleOptions(command), ...leading];
   yield [position, operandsOf(command)];
   yield [
     `${position} -`,
     options.flatMap((one) => flagsOf(one).map((text) => ({ text, description: one.description }))),
   ];
   for (const option of options.filter(({ required }) => required)) {
-    for (const flag of flagsOf(option)) yield [`${position} ${flag}`, valuesOf(option.flags, option.argChoices)];
+    const values = valuesOf(option.flags, option.argChoices ?? commonValuesOf(option));
+    for (const flag of flagsOf(option)) yield [`${position} ${flag}`, values];
   }
   for (const subcommand of command.commands) {
     for (const name of [subcommand.name(), ...subcommand.aliases()])

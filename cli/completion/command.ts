@@ -11,14 +11,7 @@ export const completionCommand = (root: Command): Command =>
   new Command("completion")
     .summary("print a completion script for bash, zsh or fish")
     .addArgument(new Argument("<shell>", "name of the shell").choices(Object.keys(generators)))
-    .addHelpText(
-      "after",
-      `
-Add the line for your shell to its startup file:
-  eval "$(tidemark completion bash)"   # ~/.bashrc
-  source <(tidemark completion zsh)    # ~/.zshrc, after compinit
-  tidemark completion fish | source    # ~/.config/fish/config.fish`,
-    )
+    .description("Add the example for your shell to its startup file.")
     .action(async (shell: keyof typeof generators) => {
       endWithReader();
       const generate = await generators[shell]();

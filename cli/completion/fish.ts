@@ -1,10 +1,11 @@
 import type { Command } from "commander";
-import { type Candidates, LIST_PROFILES, tableOf } from "./candidates.ts";
+import { type Candidates, LIST_CONTEXTS, LIST_PROFILES, tableOf } from "./candidates.ts";
 
 const quoted = (text: string): string => `'${text.replaceAll(/['\\]/g, "\\$&")}'`;
 
 function statementFor(candidates: Candidates): string {
   if (candidates === "files") return '__fish_complete_path "$current"';
+  if (candidates === "contexts") return LIST_CONTEXTS;
   if (candidates === "profiles") return LIST_PROFILES;
   const fields = candidates.flatMap(({ text, description }) => [text, description]);
   return fields.length === 0 ? "true" : `printf '%s\\t%s\\n' ${fields.map(quoted).join(" ")}`;
@@ -28,10 +29,12 @@ function __tidemark_complete
   set -l words (commandline -opc)
   set -l current (commandline -ct)
   set -l position tidemark
+  set -l before ''
   for word in $words[2..]
-    string match -q -- '-*' $word; and break
-    __tidemark_lookup "$position $word -" >/dev/null; or break
-    set position "$position $word"
+    # An option's value may be the name of a command.
+    not string match -q -- '-*' $word; and not string match -qr -- '^--[^=]*$' $before
+    and __tidemark_lookup "$position $word -" >/dev/null; and set position "$position $word"
+    set before $word
   end
   if set -l parts (string match -r -- '^(--[^=]+)=(.*)' "$current")
     set -l values (__tidemark_lookup "$position $parts[2]" "$parts[3]")

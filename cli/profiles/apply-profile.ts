@@ -65,5 +65,5 @@ export function applyProfile(command: Command, env: NodeJS.ProcessEnv): void {
     if (isOpen && value !== undefined) command.setOptionValueWithSource(key, value, "config");
   }
   if (values["data"] !== undefined) command.setOptionValue("isDataNamed", true);
-  command.setOptionValue("profile", name);
+  command.setOptionValueWithSource("profile", name, command.getOptionValueSource("profile") ?? "env");
 }

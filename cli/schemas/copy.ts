@@ -43,7 +43,10 @@ export async function copy(options: CopyOptions): Promise<void> {
   const withSide = async <T>(side: Side, use: (registry: RegistryApi) => Promise<T>): Promise<T> => {
     const settings = sides[side];
     const access = settings && directAccess({ name: settings.url, endpoints: [settings] });
-    return withAccess(access ?? (await registryAccess(options, `--${side}`)), use);
+    return withAccess(
+      access ?? (await registryAccess(options, `--${side}, instead of the options that select a cluster`)),
+      use,
+    );
   };
   const report = await withSide("from", (source) => withSide("to", (target) => run({ source, target }, options)));
   show(report, options);

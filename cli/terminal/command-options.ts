@@ -25,6 +25,14 @@ export const ONE_LINE_ERRORS: OutputConfiguration = {
   outputError: (text, write) => write(`tidemark: ${printable(withoutQuotedSecrets(oneLine(text)))}\n`),
 };
 
+export const subcommandOf = (command: Command, word: string): Command | undefined =>
+  command.commands.find((one) => one.name() === word || one.aliases().includes(word));
+
+export const optionOf = (command: Command, flag: string): Option | undefined =>
+  command.options.find(({ long, short }) => flag === long || flag === short);
+
+export const flagsIn = (text: string): string[] => text.match(/(?<![\w-])--[a-z][a-z-]*[a-z]/g) ?? [];
+
 /** For options that may be given several times. */
 export const collect = (value: string, before: readonly string[]): string[] => [...before, value];
 

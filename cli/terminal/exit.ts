@@ -22,9 +22,19 @@ export function lineFor(error: unknown): string {
   return `this is a bug in Tidemark, please report it: ${what}`;
 }
 
+let completion = (message: string): string => message;
+
+/** Called once the command line is parsed, because advice depends on the options that were given. */
+export function completeAdviceWith(complete: typeof completion): void {
+  completion = complete;
+}
+
+/** The message, with the commands and options that it suggests adapted to the command line. */
+export const withCompleteAdvice = (message: string): string => completion(message);
+
 /** Writes one line to standard error. It may quote what a broker or a file says. */
 export function warn(text: string): void {
-  process.stderr.write(`tidemark: ${withoutControls(text)}\n`);
+  process.stderr.write(`tidemark: ${withoutControls(withCompleteAdvice(text))}\n`);
 }
 
 /** Ends the process with one line on standard error, never a stack trace. */

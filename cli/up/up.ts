@@ -16,7 +16,7 @@ import { launchContextOf, watchParent } from "../local/launch-context.ts";
 import { CONSOLE_PORT_DEFAULT } from "../local/console-files.ts";
 import type { ConsoleStart } from "../local/console-messages.ts";
 import { TEST_SETTINGS_VARIABLE, type TestSettings } from "../local/test-cluster-messages.ts";
-import { FAILED, lineFor } from "../terminal/exit.ts";
+import { FAILED, lineFor, withCompleteAdvice } from "../terminal/exit.ts";
 import { shellCommand } from "#base/shell-command.ts";
 import { ConsoleProcess } from "./console-process.ts";
 import { checkVolume } from "./container.ts";
@@ -149,7 +149,7 @@ let logs: LogPrinter | null = null;
 function say(line: string): void {
   // The last lines of a process must precede the report of its exit.
   logs?.print();
-  process.stderr.write(`${line}\n`);
+  process.stderr.write(`${withCompleteAdvice(line)}\n`);
 }
 
 function printLogs(): void {

@@ -111,7 +111,7 @@ async function verifyOne({ directory, role }: Target): Promise<Verification> {
 
 const NEXT_STEP = {
   broker: "Start the broker: it repairs its files from the other replicas.",
-  controller: "Add --recover to `tidemark up`: it restores the metadata from the brokers.",
+  controller: "Run `tidemark up --recover` with your usual options: it restores the metadata from the brokers.",
 };
 
 function linesOf({ directory, role, partitions, sizeBytes, findings }: Verified): string[] {

@@ -17,7 +17,7 @@ beforeAll(async () => {
 afterAll(() => Promise.all([browser.close(), site.dispose()]));
 
 test("a broker that does not exist is rejected in one line", async () => {
-  const err = "tidemark: broker 7 does not exist; see `tidemark status`\n";
+  const err = `tidemark: broker 7 does not exist; see \`tidemark status --data ${site.folder}\`\n`;
   expect(await site.told("brokers", "demote", "7")).toMatchObject({ code: 1, out: "", err });
 });
 

@@ -74,7 +74,7 @@ describe("the commands that administer", () => {
     await json("topics", "create", "there");
     expect(await refused("topics", "create", "there")).toContain("there");
     expect(await refused("topics", "show", "none")).toBe(
-      "tidemark: topic none does not exist; see `tidemark topics list`\n",
+      `tidemark: topic none does not exist; see \`tidemark topics list --data ${site.folder}\`\n`,
     );
     expect(await refused("topics", "delete", "none")).toContain("topic none does not exist");
     expect(await refused("topics", "grow", "there", "--partitions", "1")).toContain("already has 1 partition");

@@ -154,7 +154,7 @@ describe("a consumer group of a real client", () => {
     expect(await groups("delete", GROUP)).toEqual({ code: 0, out: "group shop is deleted\n", err: "" });
     expect((await groups("show", GROUP)).err).toMatch(/^tidemark: group shop does not exist; /);
     expect((await groups("reset", GROUP, "--topic", "none", "--to", "end")).err).toBe(
-      "tidemark: topic none does not exist; see `tidemark topics list`\n",
+      `tidemark: topic none does not exist; see \`tidemark topics list --data ${site.folder}\`\n`,
     );
   });
 

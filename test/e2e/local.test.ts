@@ -167,7 +167,9 @@ describe("bad input to a running cluster has one clear answer", () => {
     await site.started();
     const missing = site.run(["consume", "nowhere", "--data", site.folder]);
     expect(await missing.exit()).toBe(1);
-    expect(missing.err).toBe("tidemark: topic nowhere does not exist; see `tidemark topics list`\n");
+    expect(missing.err).toBe(
+      `tidemark: topic nowhere does not exist; see \`tidemark topics list --data ${site.folder}\`\n`,
+    );
     const misnamed = site.run(["produce", "a b", "--data", site.folder], "x\n");
     expect(await misnamed.exit()).toBe(1);
     expect(misnamed.err).toMatch(

@@ -153,7 +153,9 @@ const cli: readonly Layer[] = [
     may: [...commands, "cli/consume/record-format", "common/schemas/json-text"],
     hint: commandHint,
   },
-  ...["cli/completion", "cli/damage", "cli/profiles"].map(commandLayer),
+  { path: "cli/conventions", may: [base, "cli/terminal"], hint: "conventions apply to every command, and import none" },
+  { path: "cli/completion", may: [...commands, "cli/conventions"], hint: commandHint },
+  ...["cli/damage", "cli/profiles"].map(commandLayer),
   // It selects records as `consume` does.
   { path: "cli/records", may: [...commands, "cli/consume", "common/protocol/records/read-epochs"], hint: commandHint },
   commandLayer("cli/perf"),
