@@ -158,6 +158,7 @@ describe("advice", () => {
     ["brokers demote 1 --bootstrap a:1", "`tidemark status`", "`tidemark status` (with --data or --cluster)"],
     ["brokers demote 1 --cluster c --command-config f", "`tidemark status`", "`tidemark status --cluster c`"],
     ["perf --data d", "`tidemark topics delete -- -t`", "`tidemark topics delete --data d -- -t`"],
+    ["status --cluster c --context x", "`tidemark perf --cluster n/c`", "`tidemark perf --cluster n/c --context x`"],
     ["perf --data d", "`tidemark up`, `tidemark acls`", "`tidemark up`, `tidemark acls`"],
     ["perf --data d", "`tidemark status --data d`", "`tidemark status --data d`"],
     ["schemas list --bootstrap a:1", "pass it with --url", "pass it with --url; with --url, omit --bootstrap"],

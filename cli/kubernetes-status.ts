@@ -3,6 +3,7 @@ import type { KubeconfigOptions } from "./client/kubernetes/kubeconfig.ts";
 import { withCluster } from "./client/kubernetes/kubernetes-access.ts";
 import { CONTROLLER_OUTAGE_EFFECT } from "./terminal/controller-outage.ts";
 import { jsonText, type Output, table } from "./terminal/table.ts";
+import { withCompleteAdvice } from "./terminal/exit.ts";
 
 /** The operator renews its heartbeat once a minute. */
 const STALE_AFTER_MS = 120_000;
@@ -46,7 +47,7 @@ export function clusterReport(name: string, reported: ClusterStatus, nowMs: numb
     ...degradedBrokerLines(reported),
     ...deletionLines(pendingTopicDeletions),
   ];
-  return lines.map(printable).join("\n");
+  return lines.map(withCompleteAdvice).map(printable).join("\n");
 }
 
 function degradedBrokerLines({ demotedBrokers = [], suspectBrokers = [] }: ClusterStatus): string[] {

@@ -130,7 +130,8 @@ export async function parse(root: Command, args: readonly string[]): Promise<voi
   const helpRequests: (AddHelpTextContext & { write(text: string): void })[] = [];
   root.on("beforeAllHelp", (request) => helpRequests.push(request));
   const isGroup = (subcommandOf(root, args[0] ?? "")?.commands.length ?? 0) > 0;
-  const hasLeadingOption = args[isGroup ? 1 : 0]?.startsWith("--") === true;
+  const [first = "", ...following] = args.slice(isGroup ? 1 : 0);
+  const hasLeadingOption = first.startsWith("--") && following.length > 0;
   const words = hasLeadingOption
     ? (await import("./conventions/leading-options.ts")).withCommandFirst(root, args)
     : args;

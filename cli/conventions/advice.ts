@@ -11,6 +11,7 @@ import { commandAt, connectionOptionsOf, pathOf, rootOf } from "./command-tree.t
 
 /** Options that name a target. A command without any of them uses the default data directory. */
 const TARGET_FLAGS = ["--data", "--bootstrap", "--cluster", "--url", "--store"];
+const KUBECONFIG_FLAGS = ["--kubeconfig", "--context"];
 
 /** Conflicts that a command checks itself, because Commander's check has another exit code or ignores the value. */
 const UNDECLARED_CONFLICTS: readonly { command: string; suggested: string; given: readonly string[] }[] = [
@@ -20,7 +21,7 @@ const UNDECLARED_CONFLICTS: readonly { command: string; suggested: string; given
 ];
 
 /** What `applyProfile` rejects beside `--profile`. */
-const PROFILE_CONFLICTS = [...TARGET_FLAGS, "--kubeconfig", "--context"];
+const PROFILE_CONFLICTS = [...TARGET_FLAGS, ...KUBECONFIG_FLAGS];
 
 const QUOTED_COMMAND = /`tidemark ([^`]+)`/g;
 
@@ -66,29 +67,40 @@ function conflictNotes(command: Command, message: string): string[] {
   return [...new Set(notes)];
 }
 
+/** Quotes a command, whose arguments are `line`, with the values that `options` have in `command`. */
+function quotedWith(command: Command, line: string, options: readonly Option[]): string {
+  const valueOf = (option: Option): string => shellWord(withoutSecrets(command.getOptionValue(option.attributeName())));
+  const added = options.map((option) => ` ${option.long} ${valueOf(option)}`).join("");
+  // Everything after `--` is an argument.
+  return `\`tidemark ${line.replace(/(?= -- )|$/, () => added)}\``;
+}
+
 /** `line` has the arguments of a suggested command. Returns it in backticks, for the cluster of `command`. */
 function addressed(command: Command, line: string): string {
-  const unchanged = `\`tidemark ${line}\``;
+  const unchanged = quotedWith(command, line, []);
   const suggested = commandAt(rootOf(command), line.split(" "));
   const accepted = suggested.commands.length > 0 ? [] : connectionOptionsOf(suggested).map(({ long }) => long!);
-  const isComplete = flagsIn(line).some((flag) => flag === "--help" || accepted.includes(flag));
-  if (accepted.length === 0 || isComplete) return unchanged;
+  const written = flagsIn(line);
+  if (accepted.length === 0 || written.includes("--help")) return unchanged;
 
   // `up` has no connection options, but its data directory selects its cluster.
   const connection = connectionOptionsOf(command);
   const own = command.options.filter((option) => connection.includes(option) || option.long === "--data");
-  const set = own.filter((option) => isSet(command, option)).map(({ long }) => long!);
-  const named = set.filter((flag) => TARGET_FLAGS.includes(flag));
-  const targets = named.length > 0 ? named : set.filter((flag) => flag === "--command-config");
-  if (targets.length > 0 && !targets.some((flag) => accepted.includes(flag))) {
+  const set = own.filter((option) => isSet(command, option));
+  if (written.includes("--cluster")) {
+    // The operator names the Cluster, but another context may have a Cluster of the same name.
+    const missing = set.filter(({ long }) => KUBECONFIG_FLAGS.includes(long!) && !written.includes(long!));
+    return quotedWith(command, line, missing);
+  }
+  if (written.some((flag) => accepted.includes(flag))) return unchanged;
+
+  const named = set.filter(({ long }) => TARGET_FLAGS.includes(long!));
+  const targets = named.length > 0 ? named : set.filter(({ long }) => long === "--command-config");
+  if (targets.length > 0 && !targets.some(({ long }) => accepted.includes(long!))) {
     return `${unchanged} (with ${accepted.filter((flag) => TARGET_FLAGS.includes(flag)).join(" or ")})`;
   }
-
-  const carried = own.filter((option) => isTyped(command, option) && accepted.includes(option.long!));
-  const valueOf = (option: Option): string => shellWord(withoutSecrets(command.getOptionValue(option.attributeName())));
-  const options = carried.map((option) => ` ${option.long} ${valueOf(option)}`).join("");
-  // Everything after `--` is an argument.
-  return `\`tidemark ${line.replace(/(?= -- )|$/, () => options)}\``;
+  const carried = set.filter((option) => isTyped(command, option) && accepted.includes(option.long!));
+  return quotedWith(command, line, carried);
 }
 
 /** The message, with advice that can be followed from the parsed `command`. */

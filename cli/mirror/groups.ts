@@ -9,7 +9,7 @@ import { awaitedFor, uncopiedTopics, unselectedTopicWarnings } from "../../mirro
 import { type GroupClusters, sourcedTopics } from "../../mirror/groups/logs.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { withAdmin } from "../client/with-admin.ts";
-import { warn } from "../terminal/exit.ts";
+import { warn, withCompleteAdvice } from "../terminal/exit.ts";
 import { type Output, print, printLine } from "../terminal/table.ts";
 import { openSource, type SourceOptions, selectionOf } from "./source.ts";
 
@@ -101,7 +101,7 @@ function printCopied({ groups, issues }: ComparedGroups, output: Output): void {
 export function returnGroups(names: readonly string[], options: GroupOptions & { execute?: boolean }): Promise<void> {
   const ids = [...new Set(names)];
   const { output, execute: isExecuted = false } = options;
-  const say = (line: string): void => (output === "json" ? undefined : printLine(line));
+  const say = (line: string): void => (output === "json" ? undefined : printLine(withCompleteAdvice(line)));
   return withClusters(ids, options, async (clusters) => {
     const returns = await planReturns(clusters, ids);
     const moved = returns.filter(({ commit }) => commit !== null);

@@ -32,7 +32,7 @@ import { directAccess, endpointOf } from "../client/registry-endpoints.ts";
 import { registrySettingsOf } from "../client/registry-options.ts";
 import { withAdmin } from "../client/with-admin.ts";
 import { isConfirmed } from "../client/confirmation.ts";
-import { FAILED, warn } from "../terminal/exit.ts";
+import { FAILED, warn, withCompleteAdvice } from "../terminal/exit.ts";
 import { StatusLine } from "../terminal/progress-line.ts";
 import { type Output, print } from "../terminal/table.ts";
 import { counted } from "../terminal/units.ts";
@@ -99,7 +99,7 @@ export async function promote(names: readonly string[], options: PromoteOptions)
 
 function warnLines([heading, ...lines]: readonly string[]): void {
   if (heading !== undefined) warn(heading);
-  for (const line of lines) process.stderr.write(`${printable(line)}\n`);
+  for (const line of lines) process.stderr.write(`${printable(withCompleteAdvice(line))}\n`);
 }
 
 /** Prints the rejection if topics, schemas or group offsets are missing. */

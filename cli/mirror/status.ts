@@ -8,7 +8,7 @@ import { mirrorStatus } from "../../client/admin/mirror-status.ts";
 import { pause } from "../../client/retry-budget.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { withAdmin } from "../client/with-admin.ts";
-import { endWithReader, INTERRUPTED } from "../terminal/exit.ts";
+import { endWithReader, INTERRUPTED, withCompleteAdvice } from "../terminal/exit.ts";
 import { jsonText, type Output } from "../terminal/table.ts";
 import { selectionOf } from "./source.ts";
 import { isCatchingUp, type MirrorReport, type ReportedStatus, reportLines, reportOf } from "./status-report.ts";
@@ -73,6 +73,8 @@ function reporter(client: AdminClient, options: StatusOptions): () => Promise<Mi
   };
 }
 
+const linesOf = (report: MirrorReport): string[] => reportLines(report).map(withCompleteAdvice);
+
 /** A terminal shows the latest report, as far as it fits. Other readers get every report. */
 function show(lines: readonly string[]): void {
   const { isTTY, rows } = process.stdout;
@@ -91,7 +93,7 @@ async function watch(next: () => Promise<MirrorReport>, output: Output): Promise
       return { error: error.message };
     });
     if (output === "json") process.stdout.write(`${printableLines(JSON.stringify(report))}\n`);
-    else show("error" in report ? [printable(`the status is unknown: ${report.error}`)] : reportLines(report));
+    else show("error" in report ? [printable(`the status is unknown: ${report.error}`)] : linesOf(report));
     await pause(POLL_INTERVAL_MS);
   }
 }
@@ -103,6 +105,6 @@ export async function showStatus(options: StatusOptions): Promise<void> {
     const next = reporter(client, options);
     if (options.watch === true) return watch(next, options.output);
     const report = await next();
-    process.stdout.write(`${options.output === "json" ? jsonText(report) : reportLines(report).join("\n")}\n`);
+    process.stdout.write(`${options.output === "json" ? jsonText(report) : linesOf(report).join("\n")}\n`);
   });
 }

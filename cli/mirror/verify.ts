@@ -7,7 +7,7 @@ import { accepts } from "../../mirror/verify/differences.ts";
 import { verifyMirror } from "../../mirror/verify/verify.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
 import { clusterIdAt } from "../client/same-cluster.ts";
-import { exitWith, FAILED, warn } from "../terminal/exit.ts";
+import { exitWith, FAILED, warn, withCompleteAdvice } from "../terminal/exit.ts";
 import { jsonText, type Output } from "../terminal/table.ts";
 import { registriesOf } from "./run.ts";
 import { openSource, type SourceOptions, selectionOf } from "./source.ts";
@@ -47,7 +47,10 @@ export async function verify(options: Options): Promise<void> {
     const isUsed = result.differences.some((one) => one.verdict === "accepted" && accepts(pattern, one));
     if (!isUsed) warn(`--accept ${pattern} matches no difference that can be accepted`);
   }
-  const lines = options.output === "json" ? [jsonText(jsonOf(result, run))] : linesOf(result, run).map(printable);
+  const lines =
+    options.output === "json"
+      ? [jsonText(jsonOf(result, run))]
+      : linesOf(result, run).map(withCompleteAdvice).map(printable);
   // The exit code is the verdict, also if the reader closes the pipe early. Exiting closes all connections.
   process.stdout.write(`${lines.join("\n")}\n`, (error?: NodeJS.ErrnoException | null) => {
     if (error && error.code !== "EPIPE") exitWith(FAILED, error);

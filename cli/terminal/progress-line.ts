@@ -1,4 +1,5 @@
 import { barText, bytesText, spanText } from "./units.ts";
+import { withCompleteAdvice } from "./exit.ts";
 
 const SHOW_MS = 250;
 
@@ -27,7 +28,7 @@ export class StatusLine {
 
   /** Prints a line that stays, also without a terminal. */
   say(text: string): void {
-    process.stderr.write(`${this.#hasLine ? "\r\x1b[K" : ""}${text}\n`);
+    process.stderr.write(`${this.#hasLine ? "\r\x1b[K" : ""}${withCompleteAdvice(text)}\n`);
     this.#hasLine = false;
   }
 
