@@ -38,6 +38,7 @@ export function produceCommand(): Command {
       "split each line into key and value at this text, such as : or \\t (default: no key)",
     )
     .option("--header <name=value>", "add a header to every record; repeatable", collect, [])
+    .option("--avro-json", "read Avro keys and values in Avro's JSON encoding, as Avro's libraries print them")
     .addOption(partitionOption())
     .addOption(partitionerOption("the line's partition, or else java").conflicts("partition"))
     .addOption(new Option("--acks <acks>", "acknowledgements to wait for").choices(["all", "1", "0"]).default("all"))

@@ -62,6 +62,9 @@ function conflictIn(options: RecordOptions): string | null {
   const { format, keySeparator, keyEncoding, valueEncoding, keySchema, partitioner } = options;
   const lone = RECORD_PARTS.find((part) => options[`${part}Message`] !== undefined && !options[`${part}Schema`]);
   if (lone !== undefined) return `--${lone}-message requires --${lone}-schema`;
+  if (options.avroJson === true && !keySchema && !options.valueSchema) {
+    return "--avro-json requires --key-schema or --value-schema";
+  }
   if (format === "json") return keySeparator === undefined ? null : "--key-separator cannot be used with --format json";
   if ((keyEncoding ?? valueEncoding) !== undefined) return "--key-encoding and --value-encoding require --format json";
   if (keySchema !== undefined && !keySeparator) return "--key-schema requires --key-separator or --format json";

@@ -20,6 +20,7 @@ export interface SchemaOptions {
   readonly valueSchema?: SchemaSelector;
   readonly keyMessage?: string;
   readonly valueMessage?: string;
+  readonly avroJson?: boolean;
 }
 
 interface Registry {
@@ -66,7 +67,8 @@ export class TopicSchemas {
       const schema = await this.#registry.catalog.select(subject, selector);
       if (schema.isForeign) warn(`schema ${schema.id} is registered only for other subjects than ${subject}`);
       const { SchemaEncoder } = await import("../../client/schemas/encoding/schema-encoder.ts");
-      this.encoders[part] = await SchemaEncoder.of({ schema, part, message: options[`${part}Message`] ?? null });
+      const [message, isAvroJson] = [options[`${part}Message`] ?? null, options.avroJson === true];
+      this.encoders[part] = await SchemaEncoder.of({ schema, part, message, isAvroJson, warn });
     }
   }
 

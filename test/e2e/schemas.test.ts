@@ -74,3 +74,9 @@ test("JSON is encoded with the latest version or an id of an external registry",
   const { out } = await consume("typed", "--format", "key-value", "--key-encoding", "hex", "--value-encoding", "hex");
   expect(out).toBe("00000000020261\t000000000102\n");
 });
+
+test("with --avro-json, bytes have one character each and are not base64", async () => {
+  const id = registry.add({ schema: '["null","bytes"]' });
+  await produce("latin", '{"value":{"bytes":"abcd"}}', "--value-schema", `id:${id}`, "--avro-json");
+  expect((await consume("latin")).out).toBe('"YWJjZA=="\n');
+});

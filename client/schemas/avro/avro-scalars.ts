@@ -47,7 +47,7 @@ const timestamp = (digits: number, zone: string): Read =>
 const timeOfDay = (digits: number): Read =>
   temporal((ticks) => dateTimeText(ticks, digits)?.match(/^1970-01-01T(.*)/)?.[1]);
 
-function bigDecimalJson(bytes: Buffer): string {
+export function bigDecimalJson(bytes: Buffer): string {
   const inner = new ByteReader(bytes);
   return decimalJson(inner.take(inner.zigzag()), readInt(inner));
 }

@@ -8,15 +8,16 @@ import {
   type FixedType,
   type PrimitiveType,
   type RecordType,
+  simpleNameOf,
   type UnionType,
 } from "#schemas/avro/model.ts";
 import { parseAvro } from "#schemas/avro/parser.ts";
 import { isJsonObject } from "#schemas/json-text.ts";
 import { checkDepth, reject, VALUES_MAX } from "#schemas/limits.ts";
 import type { SchemaTexts } from "../compiled-schema.ts";
-import { bytesOf, integerOf, stringOf } from "./avro-logical-types.ts";
+import { bytesOf, integerOf, latin1BytesOf, readingProblemOf, stringOf } from "./avro-logical-types.ts";
 import { ByteWriter } from "./byte-writer.ts";
-import { type Encode, type JsonInput, Mismatch } from "./json-input.ts";
+import { type Encode, type JsonInput, Mismatch, type Warn } from "./json-input.ts";
 
 /** Nested unions and defaults can take exponential time. A step is about the work for one value. */
 const STEPS_MAX = 4 * VALUES_MAX;
@@ -26,13 +27,18 @@ const BYTES_PER_STEP = 256;
 class Output extends ByteWriter {
   /** The first ambiguous value. It is an error only if this output is used: an enclosing branch may still fail. */
   ambiguity: string | null = null;
+  /** The first value that other readers may not read. */
+  warning: Parameters<Warn> | null = null;
 }
 
 interface Target {
   readonly output: Output;
   readonly depth: number;
-  /** A default has Avro's own JSON form: no logical types, bytes as Latin-1, and a union's first matching branch. */
-  readonly isDefault: boolean;
+  /**
+   * `decoded` is the JSON of the decoder. Avro's JSON encoding has no logical types, bytes as Latin-1, and a wrapper
+   * that names a union's branch. A default is like it, but has the union's first matching branch.
+   */
+  readonly form: "decoded" | "avro" | "default";
 }
 
 /** One interpretation of a union's value. */
@@ -43,12 +49,14 @@ interface Candidate {
 
 export function avroEncoder([text, ...references]: SchemaTexts): Encode {
   const { type } = parseAvro(text, references, "keep");
-  return (input) => {
+  return (input, { isAvroJson, warn }) => {
     // Confluent's serializers write a top-level `bytes` value without its length.
-    if (type.kind === "bytes") return bytesOf(type, input);
+    if (type.kind === "bytes") return isAvroJson ? latin1BytesOf(type, input) : bytesOf(type, input);
     const output = new Output();
-    new Encoder().write(type, input, { output, depth: 0, isDefault: false });
-    return output.ambiguity === null ? output.bytes : reject(output.ambiguity);
+    new Encoder().write(type, input, { output, depth: 0, form: isAvroJson ? "avro" : "decoded" });
+    if (output.ambiguity !== null) reject(output.ambiguity);
+    if (output.warning !== null) warn(...output.warning);
+    return output.bytes;
   };
 }
 
@@ -72,14 +80,14 @@ class Encoder {
     const members = input.members();
     this.#charge(members.size);
     for (const [key, member] of members) {
-      if (fields.has(key) || target.isDefault) continue;
+      if (fields.has(key) || target.form === "default") continue;
       member.fail(`is not a field of ${name}; known: ${excerpt([...fields.keys()].join(", "))}`);
     }
     for (const field of fields.values()) {
       const member = members.get(field.name);
       if (member !== undefined) this.write(field.type, member, target);
       else if (field.default === undefined) input.child(field.name).fail("is missing, and has no default");
-      else this.write(field.type, input.child(field.name, field.default), { ...target, isDefault: true });
+      else this.write(field.type, input.child(field.name, field.default), { ...target, form: "default" });
     }
   }
 
@@ -110,11 +118,12 @@ class Encoder {
       this.#charge(output.bytes.length / BYTES_PER_STEP);
     }
     const first = matches[0] ?? rejectUnion(type, input, mismatches);
-    if (matches.length > 1 && !target.isDefault) {
+    if (matches.length > 1 && target.form !== "default") {
       const forms = excerpt(matches.map(({ name }) => `{"@${name}": …}`).join(" or "));
       target.output.ambiguity ??= `${excerpt(input.path)} matches several branches of its union; write ${forms}`;
     }
     target.output.ambiguity ??= first.output.ambiguity;
+    target.output.warning ??= first.output.warning;
     target.output.raw(first.output.bytes);
   }
 }
@@ -125,16 +134,31 @@ function nested(target: Target): Target {
 }
 
 /** `{"@long": 1}` names a branch. Avro's own `{"long": 1}` is only one more candidate: it may be a map or a record. */
-function candidatesOf({ branches }: UnionType, input: JsonInput, { isDefault }: Target): Candidate[] {
+function candidatesOf({ branches }: UnionType, input: JsonInput, { form }: Target): Candidate[] {
+  if (form === "avro" && input.json !== null) return [wrappedCandidate(branches, input)];
   const bare = branches
     .filter(({ kind }) => (kind === "null") === (input.json === null))
     .map((branch) => ({ branch, input }));
-  if (isDefault || !isJsonObject(input.json) || input.json.size !== 1) return bare;
+  if (form === "default" || !isJsonObject(input.json) || input.json.size !== 1) return bare;
   const [key, wrapped] = [...input.members()][0]!;
   const name = key.replace(/^@/, "");
   const branch = branches.find((one) => branchNameOf(one) === name);
   if (branch === undefined) return bare;
   return [{ branch, input: wrapped }, ...(key === name ? bare : [])];
+}
+
+/** Some libraries omit the namespace of a branch, or append its logical type. */
+function wrappedCandidate(branches: readonly AvroType[], input: JsonInput): Candidate {
+  const [member] = isJsonObject(input.json) && input.json.size === 1 ? input.members() : [];
+  const shortNameOf = (type: AvroType): string => {
+    const logicalType = type.kind === "union" || "name" in type ? null : type.properties.get("logicalType");
+    return typeof logicalType === "string" ? `${type.kind}.${logicalType}` : simpleNameOf(branchNameOf(type));
+  };
+  for (const nameOf of [branchNameOf, shortNameOf]) {
+    const named = branches.filter((branch) => nameOf(branch) === member?.[0]);
+    if (named.length === 1) return { branch: named[0]!, input: member![1] };
+  }
+  return input.expected(`an object whose only key names a branch (${excerpt(branches.map(branchNameOf).join(", "))})`);
 }
 
 /** Reports the branches that failed inside the value, because their errors name a field. */
@@ -148,7 +172,12 @@ function rejectUnion(type: UnionType, input: JsonInput, mismatches: readonly Mis
 const writeSized = (output: Output, bytes: Buffer): Output => output.zigzag(bytes.length).raw(bytes);
 
 function writeScalar(type: PrimitiveType | EnumType | FixedType, input: JsonInput, target: Target): Output {
-  const { output, isDefault } = target;
+  const { output, form } = target;
+  const checked = <T extends bigint | string | Buffer>(value: T): T => {
+    const problem = type.kind === "enum" ? null : readingProblemOf(type, value);
+    if (problem !== null) output.warning ??= [input, problem];
+    return value;
+  };
   switch (type.kind) {
     case "null":
       return input.json === null ? output : input.expected("null");
@@ -156,23 +185,24 @@ function writeScalar(type: PrimitiveType | EnumType | FixedType, input: JsonInpu
       return output.varint(Number(input.boolean()));
     case "int":
     case "long":
-      return output.zigzag(integerOf(type, input));
+      return output.zigzag(checked(integerOf(type, input)));
     case "float":
       return output.float(input.float(32));
     case "double":
       return output.double(input.float(64));
     case "string":
-      return writeSized(output, Buffer.from(isDefault ? input.string() : stringOf(type, input)));
+      return writeSized(output, Buffer.from(form === "default" ? checked(input.string()) : stringOf(type, input)));
     case "enum": {
       const index = typeof input.json === "string" ? type.symbols.indexOf(input.json) : -1;
       return index < 0 ? input.expected(`one of ${excerpt(type.symbols.join(", "))}`) : output.zigzag(index);
     }
     case "bytes":
     case "fixed": {
-      const bytes = isDefault ? Buffer.from(input.string(), "latin1") : bytesOf(type, input);
+      const read = form === "avro" ? latin1BytesOf : bytesOf;
+      const bytes = form === "default" ? Buffer.from(input.string(), "latin1") : read(type, input);
       if (type.kind !== "fixed") return writeSized(output, bytes);
       if (bytes.length !== type.size) input.fail(`must have ${type.size} bytes, not ${bytes.length}`);
-      return output.raw(bytes);
+      return output.raw(checked(bytes));
     }
   }
 }

@@ -1,18 +1,24 @@
 /* Converts the JSON of Avro's logical types to their underlying types. */
+import { isTidemarkError } from "#base/errors.ts";
 import type { FixedType, PrimitiveType } from "#schemas/avro/model.ts";
 import { RECORD_BYTES_MAX } from "#schemas/limits.ts";
-import type { JsonNumber } from "#schemas/json-text.ts";
-import { decimalScale } from "../avro/avro-scalars.ts";
+import { JsonNumber } from "#schemas/json-text.ts";
+import { bigDecimalJson, decimalScale } from "../avro/avro-scalars.ts";
+import { dateTimeText, decimalJson } from "../json-values.ts";
 import { ByteWriter } from "./byte-writer.ts";
-import { type JsonInput, rescaled, ticksOf, twosComplement } from "./json-input.ts";
+import { JsonInput, rescaled, ticksOf, twosComplement } from "./json-input.ts";
 
 const SECONDS_PER_DAY = 86_400n;
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
+/** fastavro converts a duration to Python's `timedelta`, with 30 days for a month. */
+const DURATION_DAYS_LIMIT = 1e9;
 const DURATION_FIELDS = ["months", "days", "milliseconds"];
 
 interface Temporal {
   readonly example: string;
   readonly parse: (text: string) => bigint | null;
+  readonly range: "the day" | "the years 1 to 9999";
+  readonly isInRange: (ticks: bigint) => boolean;
 }
 
 function daysOf(text: string): bigint | null {
@@ -23,15 +29,26 @@ function daysOf(text: string): bigint | null {
 const timeOfDay = (digits: number): Temporal => ({
   example: `12:00:00.${"0".repeat(digits)}`,
   parse: (text) => ticksOf(`1970-01-01T${text}`, { digits, hasZone: false }),
+  range: "the day",
+  isInRange: (ticks) => ticks >= 0n && ticks < SECONDS_PER_DAY * 10n ** BigInt(digits),
 });
 
 const timestamp = (digits: number, zone: string): Temporal => ({
   example: `2026-11-28T12:00:00.${"0".repeat(digits)}${zone}`,
   parse: (text) => ticksOf(text, { digits, hasZone: zone !== "" }),
+  range: "the years 1 to 9999",
+  isInRange: (ticks) => dateTimeText(ticks, digits) !== null,
 });
 
+const DATE: Temporal = {
+  example: "2026-11-28",
+  parse: daysOf,
+  range: "the years 1 to 9999",
+  isInRange: (days) => dateTimeText(days * SECONDS_PER_DAY, 0) !== null,
+};
+
 const TEMPORALS = new Map<string, Temporal>([
-  ["int date", { example: "2026-11-28", parse: daysOf }],
+  ["int date", DATE],
   ["int time-millis", timeOfDay(3)],
   ["long time-micros", timeOfDay(6)],
   ["long timestamp-millis", timestamp(3, "Z")],
@@ -42,11 +59,31 @@ const TEMPORALS = new Map<string, Temporal>([
   ["long local-timestamp-nanos", timestamp(9, "")],
 ]);
 
-/** For `int` and `long`. A date or time may also be its underlying number. */
-export function integerOf({ kind, properties }: PrimitiveType, input: JsonInput): bigint {
+function temporalOf({ kind, properties }: PrimitiveType | FixedType): Temporal | undefined {
   const logicalType = properties.get("logicalType");
-  const temporal = typeof logicalType === "string" ? TEMPORALS.get(`${kind} ${logicalType}`) : undefined;
-  if (temporal === undefined || typeof input.json !== "string") return input.integer(kind === "int" ? 32 : 64);
+  return typeof logicalType === "string" ? TEMPORALS.get(`${kind} ${logicalType}`) : undefined;
+}
+
+/** Why a reader that converts logical types may fail on a value of the underlying type. */
+export function readingProblemOf(type: PrimitiveType | FixedType, value: bigint | string | Buffer): string | null {
+  const consequence = "consumers that convert logical types may fail on the record";
+  if (Buffer.isBuffer(value)) {
+    if (type.properties.get("logicalType") !== "duration" || value.length !== 12) return null;
+    const days = 30 * value.readUInt32LE(0) + value.readUInt32LE(4) + value.readUInt32LE(8) / 86_400_000;
+    return days < DURATION_DAYS_LIMIT ? null : `is a billion days or more; ${consequence}`;
+  }
+  if (typeof value === "string") {
+    const isInvalid = type.properties.get("logicalType") === "uuid" && !UUID.test(value);
+    return isInvalid ? `is not a UUID; ${consequence}` : null;
+  }
+  const temporal = temporalOf(type);
+  return temporal === undefined || temporal.isInRange(value) ? null : `is outside ${temporal.range}; ${consequence}`;
+}
+
+/** For `int` and `long`. A date or time may also be its underlying number. */
+export function integerOf(type: PrimitiveType, input: JsonInput): bigint {
+  const temporal = temporalOf(type);
+  if (temporal === undefined || typeof input.json !== "string") return input.integer(type.kind === "int" ? 32 : 64);
   const ticks = temporal.parse(input.json) ?? input.expected(`a valid date or time like "${temporal.example}"`);
   return BigInt.asIntN(64, ticks) === ticks ? ticks : input.fail("is outside the range of its type");
 }
@@ -64,6 +101,26 @@ export function bytesOf(type: PrimitiveType | FixedType, input: JsonInput): Buff
   if (type.kind !== "fixed") return logicalType === "big-decimal" ? bigDecimalBytes(input) : input.bytes();
   if (logicalType === "uuid" && type.size === 16) return Buffer.from(uuidOf(input).replaceAll("-", ""), "hex");
   return logicalType === "duration" && type.size === 12 ? durationBytes(input) : input.bytes();
+}
+
+/** Like `bytesOf`, for Avro's JSON encoding, which has one character for each byte. */
+export function latin1BytesOf(type: PrimitiveType | FixedType, input: JsonInput): Buffer {
+  const bytes = Buffer.from(input.string(), "latin1");
+  if (bytes.toString("latin1") !== input.json) input.expected("a string of characters up to U+00FF");
+  const scale = decimalScale(type.properties);
+  if (scale !== null) {
+    if (bytes.length === 0) input.expected("the bytes of a decimal");
+    // This checks the precision.
+    decimalBytes(type, new JsonInput(new JsonNumber(decimalJson(bytes, scale)), input.path), scale);
+  } else if (type.kind === "bytes" && type.properties.get("logicalType") === "big-decimal") {
+    try {
+      bigDecimalJson(bytes);
+    } catch (error) {
+      if (!isTidemarkError(error)) throw error;
+      input.expected("the bytes of a big-decimal");
+    }
+  }
+  return bytes;
 }
 
 function decimalBytes(type: PrimitiveType | FixedType, input: JsonInput, scale: number): Buffer {

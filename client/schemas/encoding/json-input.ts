@@ -126,5 +126,16 @@ export function ticksOf(text: string, { digits, hasZone }: { digits: number; has
   return rescaled({ unscaled: nanos, scale: 9 }, digits);
 }
 
-/** Returns the bytes that follow the schema id. `message` names a Protobuf message. @throws TidemarkError BAD_INPUT */
-export type Encode = (input: JsonInput, message: string | null) => Buffer;
+/** Reports a value that the decoders print, and that is therefore accepted, but that other readers may not read. */
+export type Warn = (input: JsonInput, problem: string) => void;
+
+export interface EncodeOptions {
+  /** The Protobuf message. */
+  readonly message: string | null;
+  /** Avro input is in the JSON encoding of Avro's specification. */
+  readonly isAvroJson: boolean;
+  readonly warn: Warn;
+}
+
+/** Returns the bytes that follow the schema id. @throws TidemarkError BAD_INPUT */
+export type Encode = (input: JsonInput, options: EncodeOptions) => Buffer;

@@ -1,5 +1,6 @@
 import type { DescriptorProto } from "@bufbuild/protobuf/wkt";
 import { excerpt } from "#schemas/avro/model.ts";
+import { JsonNumber } from "#schemas/json-text.ts";
 import { checkDepth, reject, VALUES_MAX } from "#schemas/limits.ts";
 import type { SourceFile } from "#schemas/protobuf/source-file.ts";
 import type { SchemaTexts } from "../compiled-schema.ts";
@@ -10,21 +11,26 @@ import { parseProtobuf } from "../protobuf/protobuf-decoder.ts";
 import { WRAPPERS } from "../protobuf/well-known-json.ts";
 import { END_GROUP, LENGTH_DELIMITED, START_GROUP } from "../protobuf/wire-reader.ts";
 import { ByteWriter } from "./byte-writer.ts";
-import { type Encode, JsonInput } from "./json-input.ts";
-import { scalarBytes, WELL_KNOWN_FIELDS } from "./protobuf-values.ts";
+import { type Encode, JsonInput, type Warn } from "./json-input.ts";
+import { type Context, DECIMAL, scalarBytes, WELL_KNOWN_FIELDS } from "./protobuf-values.ts";
 
 /** A message takes one step for each field of its type, also if the field is absent. */
 const STEPS_MAX = 16 * VALUES_MAX;
+/** The default recursion limit of Protobuf's libraries for C++, Java and Python. */
+const READER_NESTING_MAX = 100;
+
+/** Built-in files that the decoder omits. A schema's own copy of a type takes precedence. */
+const META_FILES = ["api", "descriptor", "type"].map((name) => `google/protobuf/${name}.proto`);
 
 type Members = ReadonlyMap<string, JsonInput>;
 
 /** @param names  The name under which each text is imported. */
 export function protobufEncoder(texts: SchemaTexts, names: readonly string[]): Encode {
-  const { types, root } = parseProtobuf(texts, names);
+  const { types, root } = parseProtobuf(texts, names, META_FILES);
   const indexesByName = messageIndexes(root);
   const { messageType: topLevel, package: scope } = root.proto;
   const known = excerpt([...indexesByName.keys()].join(", "));
-  return (input, message) => {
+  return (input, { message, warn }) => {
     if (message === null && topLevel.length > 1) {
       reject(`the schema has several messages; select one (--${input.path}-message): ${known}`);
     }
@@ -37,7 +43,7 @@ export function protobufEncoder(texts: SchemaTexts, names: readonly string[]): E
     const writer = new ByteWriter();
     const isFirstMessage = indexes.length === 1 && indexes[0] === 0;
     for (const number of isFirstMessage ? [0] : [indexes.length, ...indexes]) writer.zigzag(number);
-    return writer.raw(new Encoder(types).message(type, input, 1)).bytes;
+    return writer.raw(new Encoder(types, warn).message(type, input, 1)).bytes;
   };
 }
 
@@ -62,23 +68,28 @@ function messageIndexes({ proto, impliedEntries }: SourceFile): ReadonlyMap<stri
  */
 class Encoder {
   readonly #types: ProtoTypes;
+  readonly #warn: Warn;
   #steps = 0;
+  /** The messages that enclose the current one. */
+  #nesting = 0;
 
-  constructor(types: ProtoTypes) {
+  constructor(types: ProtoTypes, warn: Warn) {
+    this.#warn = warn;
     this.#types = types;
   }
 
   message(type: MessageType, input: JsonInput, depth: number): Buffer {
     checkDepth(depth);
-    const members = type.name === ANY ? this.#anyMembers(input, depth) : membersOf(type, input);
+    const context = { types: this.#types, warn: this.#warn };
+    const members = type.name === ANY ? this.#anyMembers(input, depth) : membersOf(type, input, context);
     this.#steps += 1 + type.fields.size;
     if (this.#steps > STEPS_MAX) reject(`it takes more than ${STEPS_MAX} steps`);
-    const fields = [...type.fields.values()].sort((a, b) => a.number - b.number);
-    checkNames(type, members);
+    const given = this.#byField(type, members);
+    const fields = [...new Set([...type.fields.values(), ...given.keys()])].sort((a, b) => a.number - b.number);
     const writer = new ByteWriter();
     const oneofs = new Map<number | null, string>();
     for (const field of fields) {
-      const member = members.get(field.name);
+      const member = given.get(field);
       if (member === undefined || (member.json === null && !acceptsNull(field))) {
         if (field.isRequired) input.child(field.name).fail("is missing, and is required");
         continue;
@@ -90,6 +101,33 @@ class Encoder {
     return writer.bytes;
   }
 
+  /** A declared name takes precedence over another field's JSON name, because the decoder prints declared names. */
+  #byField(type: MessageType, members: Members): ReadonlyMap<Field, JsonInput> {
+    const fields = [...type.fields.values()];
+    const byName = new Map<string, Field>();
+    for (const field of fields) byName.set(field.jsonName, field);
+    for (const field of fields) byName.set(field.name, field);
+    const given = new Map<Field, JsonInput>();
+    for (const [name, member] of members) {
+      const field =
+        byName.get(name) ??
+        this.#types.extensionOf(type, name) ??
+        member.fail(`is not a field of ${type.name}; known: ${excerpt(fields.map((one) => one.name).join(", "))}`);
+      if (given.has(field)) member.fail(`is the same field as ${excerpt(given.get(field)!.path)}; set only one`);
+      given.set(field, member);
+    }
+    return given;
+  }
+
+  #nested(input: JsonInput, encode: () => Buffer): Buffer {
+    if (++this.#nesting > READER_NESTING_MAX) {
+      this.#warn(input, `is nested in more than ${READER_NESTING_MAX} messages, which most consumers reject`);
+    }
+    const bytes = encode();
+    this.#nesting--;
+    return bytes;
+  }
+
   #field(writer: ByteWriter, field: Field, input: JsonInput, depth: number): void {
     const { type } = field;
     if (field.label !== "repeated") {
@@ -97,11 +135,12 @@ class Encoder {
       if (!isImplicitDefault(field, bytes)) writeField(writer, field, bytes);
     } else if (type?.kind === "message" && type.isMapEntry) {
       for (const [key, value] of input.members()) {
-        writeDelimited(writer, field, this.#mapEntry(type, key, value, depth + 1));
+        const entry = this.#nested(value, () => this.#mapEntry(type, key, value, depth + 1));
+        writeDelimited(writer, field, entry);
       }
     } else if (field.isPacked && type?.kind === "scalar" && type.wireType !== LENGTH_DELIMITED) {
       const packed = new ByteWriter();
-      for (const item of input.items()) packed.raw(scalarBytes(type, item));
+      for (const item of input.items()) packed.raw(scalarBytes(type, item, this.#warn));
       if (packed.bytes.length > 0) writeDelimited(writer, field, packed.bytes);
     } else {
       for (const item of input.items()) writeField(writer, field, this.#value(field, item, depth + 1));
@@ -110,7 +149,8 @@ class Encoder {
 
   #value({ type }: Field, input: JsonInput, depth: number): Buffer {
     if (type === null) return input.fail("has a type that neither the schema nor its references define");
-    return type.kind === "message" ? this.message(type, input, depth + 1) : scalarBytes(type, input);
+    if (type.kind === "scalar") return scalarBytes(type, input, this.#warn);
+    return this.#nested(input, () => this.message(type, input, depth + 1));
   }
 
   #mapEntry({ fields }: MessageType, key: string, value: JsonInput, depth: number): Buffer {
@@ -126,14 +166,17 @@ class Encoder {
   /** The type's URL is never requested. The content of an unknown type must be base64. */
   #anyMembers(input: JsonInput, depth: number): Members {
     const members = input.members();
+    if (members.size === 0) return members;
     const url = members.get("@type") ?? input.child("@type").fail("is missing");
     members.delete("@type");
     const type = this.#types.get(url.string().split("/").at(-1)!);
     if (type?.kind !== "message") {
       if (members.keys().some((name) => name !== "value")) url.fail("names a type that the schema does not define");
+      // Only the decoder's exact form is accepted: other text is more likely a field of the unknown type.
+      if (typeof members.get("value")?.json === "string") members.get("value")!.bytes();
       return members.set("type_url", url);
     }
-    const isWrapped = hasOwnJsonForm(type);
+    const isWrapped = isWrappedInAny(type, members);
     const content = isWrapped
       ? (members.get("value") ?? input.child("value").fail("is missing"))
       : new JsonInput(new Map(Array.from(members, ([name, { json }]) => [name, json])), input.path);
@@ -142,20 +185,19 @@ class Encoder {
   }
 }
 
-function membersOf(type: MessageType, input: JsonInput): Members {
+/** Whether the content of an Any is under the key `value`. For two types, both forms are in use. */
+function isWrappedInAny(type: MessageType, members: Members): boolean {
+  if (type.name === "google.protobuf.Empty") return members.has("value");
+  return type.name === DECIMAL ? members.get("value")?.json instanceof JsonNumber : hasOwnJsonForm(type);
+}
+
+function membersOf(type: MessageType, input: JsonInput, context: Context): Members {
   if (WRAPPERS.has(type.name)) {
     return input.json === null ? input.expected(`a ${type.name}`) : new Map([[type.fields.get(1)!.name, input]]);
   }
-  const fields = WELL_KNOWN_FIELDS.get(type.name)?.(input);
-  if (fields === undefined) return input.members();
+  const fields = WELL_KNOWN_FIELDS.get(type.name)?.(input, context) ?? null;
+  if (fields === null) return input.members();
   return new Map(Object.entries(fields).map(([name, json]) => [name, new JsonInput(json, input.path)]));
-}
-
-function checkNames(type: MessageType, members: Members): void {
-  const names = new Set(type.fields.values().map(({ name }) => name));
-  for (const [name, member] of members) {
-    if (!names.has(name)) member.fail(`is not a field of ${type.name}; known: ${excerpt([...names].join(", "))}`);
-  }
 }
 
 /** For every other field, null means that it is absent. */

@@ -1,19 +1,32 @@
 /* Protobuf's scalars, and the messages whose JSON is not an object of their fields. */
 import { excerpt } from "#schemas/avro/model.ts";
 import { isJsonArray, isJsonObject, JsonNumber, type JsonValue } from "#schemas/json-text.ts";
+import { dateTimeText } from "../json-values.ts";
 import { NULL_VALUE, SCALAR_TYPES, type ScalarType } from "../protobuf/proto-scalars.ts";
+import type { ProtoTypes } from "../protobuf/proto-types.ts";
 import { ByteWriter } from "./byte-writer.ts";
-import { JsonInput, ticksOf, twosComplement } from "./json-input.ts";
+import { JsonInput, ticksOf, twosComplement, type Warn } from "./json-input.ts";
 
 const NANOS_PER_SECOND = 1_000_000_000n;
 const DURATION_SECONDS_MAX = 315_576_000_000;
+const QUOTED_NUMBER = /^-?\d{1,400}(?:\.\d{1,400})?(?:e[+-]?\d{1,9})?$/i;
+
+export const DECIMAL = "confluent.type.Decimal";
 
 type Write = (writer: ByteWriter, input: JsonInput) => ByteWriter;
 
-/** Map keys are strings, and Protobuf's JSON mapping also quotes 64-bit integers. */
+/** Map keys are strings, and Protobuf's JSON mapping allows quotes around every number. */
 function unquoted(input: JsonInput): JsonInput {
   const { json, path } = input;
-  return typeof json === "string" && /^-?\d{1,20}$/.test(json) ? new JsonInput(new JsonNumber(json), path) : input;
+  return typeof json === "string" && QUOTED_NUMBER.test(json) ? new JsonInput(new JsonNumber(json), path) : input;
+}
+
+/** Protobuf's JSON mapping allows the standard and the URL-safe alphabet, with or without padding. */
+function bytesOf(input: JsonInput): Buffer {
+  const text = typeof input.json === "string" ? input.json : input.expected("a base64 string");
+  const bytes = Buffer.from(text, "base64");
+  const [given, padded] = [text.replaceAll("-", "+").replaceAll("_", "/"), bytes.toString("base64")];
+  return given === padded || given === padded.replaceAll("=", "") ? bytes : input.expected("a base64 string");
 }
 
 const integerWriters = (bits: number): Record<string, Write> => ({
@@ -28,32 +41,57 @@ const WRITERS: ReadonlyMap<ScalarType, Write> = new Map(
   Object.entries<Write>({
     ...integerWriters(32),
     ...integerWriters(64),
-    float: (writer, input) => writer.float(input.float(32)),
-    double: (writer, input) => writer.double(input.float(64)),
+    float: (writer, input) => writer.float(unquoted(input).float(32)),
+    double: (writer, input) => writer.double(unquoted(input).float(64)),
     bool: (writer, input) => writer.varint(Number(input.boolean())),
     string: (writer, input) => writer.raw(Buffer.from(input.string())),
-    bytes: (writer, input) => writer.raw(input.bytes()),
+    bytes: (writer, input) => writer.raw(bytesOf(input)),
   }).map(([name, write]) => [SCALAR_TYPES.get(name)!, write]),
 );
 
 /** Without a tag or a length. */
-export function scalarBytes(type: ScalarType, input: JsonInput): Buffer {
+export function scalarBytes(type: ScalarType, input: JsonInput, warn: Warn): Buffer {
   const writer = new ByteWriter();
-  const { json } = input;
-  if (type === NULL_VALUE) return json === null ? writer.varint(0).bytes : input.expected("null");
+  if (type === NULL_VALUE) {
+    const { json } = input;
+    const isNull = json === null || json === "NULL_VALUE" || (json instanceof JsonNumber && json.value === 0);
+    return isNull ? writer.varint(0).bytes : input.expected("null");
+  }
   if (type.symbols === undefined) return WRITERS.get(type)!(writer, input).bytes;
-  if (json instanceof JsonNumber) return writer.varint(input.integer(32)).bytes;
-  const number = typeof json === "string" ? type.symbols.get(json) : undefined;
-  return writer.varint(number ?? input.expected(`one of ${excerpt([...type.symbols.keys()].join(", "))}`)).bytes;
+  const named = typeof input.json === "string" ? type.symbols.get(input.json) : undefined;
+  if (named !== undefined) return writer.varint(named).bytes;
+  const numeric = unquoted(input);
+  if (!(numeric.json instanceof JsonNumber)) input.expected(`one of ${excerpt([...type.symbols.keys()].join(", "))}`);
+  const number = Number(numeric.integer(32));
+  if (type.isClosed === true && !type.symbols.values().some((one) => one === number)) {
+    warn(input, "is not a value of its closed enum; consumers read it as an unknown field");
+  }
+  return writer.varint(number).bytes;
 }
 
-type Fields = Readonly<Record<string, JsonValue>>;
+export interface Context {
+  readonly types: ProtoTypes;
+  readonly warn: Warn;
+}
 
-function timestampFields(input: JsonInput): Fields {
+/** Null if the JSON is an ordinary object of the message's fields. */
+type Fields = Readonly<Record<string, JsonValue>> | null;
+
+function timestampFields(input: JsonInput, { warn }: Context): Fields {
   // The decoder prints the fields of a time outside the years 1 to 9999.
-  if (isJsonObject(input.json)) return Object.fromEntries(input.json);
+  if (isJsonObject(input.json)) {
+    const members = input.members();
+    const [seconds, nanos] = ["seconds", "nanos"].map((name) => {
+      const member = members.get(name);
+      return member === undefined || member.json === null ? 0n : unquoted(member).integer(64);
+    });
+    const isValid = dateTimeText(seconds!, 0) !== null && nanos! >= 0n && nanos! < NANOS_PER_SECOND;
+    if (!isValid) warn(input, "is outside the range of a Timestamp; consumers that convert it may fail on the record");
+    return null;
+  }
   const ticks = typeof input.json === "string" ? ticksOf(input.json, { digits: 9, hasZone: true }) : null;
   if (ticks === null) return input.expected('a valid time like "2026-11-28T12:00:00Z"');
+  if (dateTimeText(ticks, 9) === null) input.expected("a time in the years 1 to 9999 in UTC");
   const nanos = ((ticks % NANOS_PER_SECOND) + NANOS_PER_SECOND) % NANOS_PER_SECOND;
   return { seconds: String((ticks - nanos) / NANOS_PER_SECOND), nanos: String(nanos) };
 }
@@ -64,7 +102,15 @@ function durationFields(input: JsonInput): Fields {
   return { seconds: `${sign}${seconds}`, nanos: `${sign}${fraction.padEnd(9, "0")}` };
 }
 
+function fieldMaskFields(input: JsonInput, { types }: Context): Fields {
+  if (isJsonObject(input.json)) return null;
+  const paths = types.maskPathOf(input.string());
+  return { paths: paths === "" ? [] : paths.split(",") };
+}
+
 function decimalFields(input: JsonInput): Fields {
+  // Protobuf's libraries print it like any other message.
+  if (isJsonObject(input.json)) return null;
   const { unscaled, scale } = input.decimal();
   const precision = String(unscaled).replace("-", "").length;
   return { value: twosComplement(unscaled).toString("base64"), precision: String(precision), scale: String(scale) };
@@ -79,10 +125,10 @@ function valueFields({ json }: JsonInput): Fields {
 }
 
 /** By message name: converts the message's JSON to its fields. */
-export const WELL_KNOWN_FIELDS = new Map<string, (input: JsonInput) => Fields>([
+export const WELL_KNOWN_FIELDS = new Map<string, (input: JsonInput, context: Context) => Fields>([
   ["google.protobuf.Timestamp", timestampFields],
   ["google.protobuf.Duration", durationFields],
-  ["google.protobuf.FieldMask", (input) => ({ paths: input.json === "" ? [] : input.string().split(",") })],
+  ["google.protobuf.FieldMask", fieldMaskFields],
   ["google.protobuf.Value", valueFields],
-  ["confluent.type.Decimal", decimalFields],
+  [DECIMAL, decimalFields],
 ]);

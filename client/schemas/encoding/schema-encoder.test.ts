@@ -4,11 +4,19 @@ import { SchemaDecoder } from "../schema-decoder.ts";
 import { SchemaEncoder } from "./schema-encoder.ts";
 
 /** The second text is a reference named `other`. */
-async function codec(format: SchemaFormat, texts: [string, ...string[]], message: string | null = null) {
+async function codec(
+  format: SchemaFormat,
+  texts: [string, ...string[]],
+  message: string | null = null,
+  isAvroJson = false,
+) {
+  const warnings: string[] = [];
+  const warn = (warning: string): void => void warnings.push(warning);
   const schema = { id: 7, format, texts, names: ["", "other"] };
-  const encoder = await SchemaEncoder.of({ schema, part: "value", message });
+  const encoder = await SchemaEncoder.of({ schema, part: "value", message, isAvroJson, warn });
   const decoder = new SchemaDecoder({ fetch: async () => schema });
   return {
+    warnings,
     hex: (json: string) => encoder.encodeText(json).toString("hex", 5),
     decoded: (json: string) =>
       decoder.decode({ topic: "t", key: null, value: encoder.encodeText(json), headers: [] }, "value"),
@@ -70,6 +78,44 @@ describe("Avro", () => {
     const { hex } = await avro(type);
     expect(() => hex(json)).toThrow(problem);
   });
+
+  const avroJson = (type: unknown) => codec("Avro", [JSON.stringify(type)], null, true);
+
+  test.each<[unknown, string, string]>([
+    [record("R", "bytes"), '{"a":"abcd"}', "0861626364"],
+    [["null", money], '{"bytes":"ÿ"}', "0202ff"],
+    [["null", money], '{"bytes.decimal":"ÿ"}', "0202ff"],
+    [["null", record("shop.R", "int")], '{"R":{"a":1}}', "0202"],
+    [longOrMap, '{"long":1}', "0002"],
+  ])("%j encodes %s in Avro's JSON encoding as %s", async (type, json, hex) => {
+    expect((await avroJson(type)).hex(json)).toBe(hex);
+  });
+
+  test.each<[unknown, string, string]>([
+    [["null", "int"], "1", "names a branch (null, int)"],
+    ["bytes", '"€"', "up to U+00FF"],
+    [money, '"12.50"', "at most 2 digits"],
+    [logical("bytes", "big-decimal"), '"x"', "the bytes of a big-decimal"],
+  ])("%j rejects %s in Avro's JSON encoding", async (type, json, problem) => {
+    const { hex } = await avroJson(type);
+    expect(() => hex(json)).toThrow(problem);
+  });
+
+  test("an error suggests --avro-json only if that option would help", async () => {
+    const { hex } = await avro(money);
+    expect(() => hex('"ÿ"')).toThrow("add --avro-json");
+    expect(() => hex("true")).toThrow(/not true$/);
+  });
+
+  test.each<[unknown, string, string]>([
+    [["null", logical("int", "time-millis")], "86400000", "value is outside the day"],
+    [logical("long", "timestamp-millis"), "1700000000000000", "outside the years 1 to 9999"],
+    [record("R", logical("string", "uuid"), { default: "" }), "{}", "value.a is not a UUID"],
+  ])("%j accepts %s with one warning", async (type, json, warning) => {
+    const { hex, warnings } = await avro(type);
+    expect(hex(json)).toBe(hex(json));
+    expect(warnings).toEqual([expect.stringContaining(warning)]);
+  });
 });
 
 describe("Protobuf", () => {
@@ -80,6 +126,13 @@ describe("Protobuf", () => {
     [proto3("optional int32 a = 1; repeated int32 b = 2 [packed = false];"), '{"a":0,"b":[1]}', "0008001001"],
     ["message M { optional group G = 1 { repeated int32 a = 2; } }", '{"g":{"a":[1]}}', "000b10010c"],
     ['edition = "2023"; message M { M m = 1 [features.message_encoding = DELIMITED]; }', '{"m":{}}', "000b0c"],
+    [proto3('int32 a_b = 1; int32 c = 2 [json_name = "d"];'), '{"aB":"1e1","d":2}', "00080a1002"],
+    [proto3("bytes a = 1; float b = 2;"), '{"a":"-_8","b":"1.5"}', "000a02fbff150000c03f"],
+    [proto3("google.protobuf.FieldMask a = 1;"), '{"a":"aB"}', "000a050a03615f62"],
+    [proto3("google.protobuf.FieldMask a = 1; int32 aB = 2;"), '{"a":"aB"}', "000a040a026142"],
+    [proto3("google.protobuf.Any a = 1;"), '{"a":{}}', "000a00"],
+    [proto3("confluent.type.Decimal a = 1;"), '{"a":{"value":"AQ==","scale":2}}', "000a050a01011802"],
+    ["package p; message M { extensions 5; } extend M { optional int32 e = 5; }", '{"[p.e]":0}', "002800"],
   ])("%s has the bytes of other serializers", async (text, json, hex) => {
     expect((await codec("Protobuf", [text])).hex(json)).toBe(hex);
   });
@@ -89,10 +142,23 @@ describe("Protobuf", () => {
     ["google.protobuf.Duration", '"-0.500s"'],
     ["google.protobuf.Struct", '{"x":[null,1,{}]}'],
     ["google.protobuf.Any", '{"@type":"x/shop.M","a":{"@type":"x/Unknown","value":"AA=="}}'],
+    ["google.protobuf.FieldMask", '"a_b,c"'],
+    ["google.protobuf.FieldMask", '{"paths":["aB"]}'],
+    ["google.protobuf.Timestamp", '{"seconds":253402300800,"nanos":0}'],
     ["map<bool, uint64>", '{"false":18446744073709551615}'],
   ])("%s accepts its decoded form", async (type, value) => {
     const json = `{"a":${value}}`;
     expect(await (await codec("Protobuf", [proto3(`${type} a = 1;`)])).decoded(json)).toMatchObject({ json });
+  });
+
+  test.each([
+    [proto3("google.protobuf.Timestamp a = 1;"), '{"a":{"nanos":-1}}', "value.a is outside the range of a Timestamp"],
+    ["message M { enum E { A = 0; } optional E a = 1; }", '{"a":1}', "value.a is not a value of its closed enum"],
+    [proto3("M m = 1;"), `${'{"m":'.repeat(101)}{}${"}".repeat(101)}`, "nested in more than 100 messages"],
+  ])("%s warns about a value that other readers may not read", async (text, json, warning) => {
+    const { hex, warnings } = await codec("Protobuf", [text]);
+    hex(json);
+    expect(warnings).toEqual([expect.stringContaining(warning)]);
   });
 
   test("a nested message is selected by its name", async () => {
@@ -105,6 +171,8 @@ describe("Protobuf", () => {
     ["message M { required int32 a = 1; }", "{}", "value.a is missing"],
     [proto3("oneof o { int32 a = 1; int32 b = 2; }"), '{"a":1,"b":1}', "value.b is in the same oneof as a"],
     [proto3("uint32 a = 1;"), '{"a":-1}', "value.a must be a 32-bit unsigned integer"],
+    [proto3("int32 a_b = 1;"), '{"a_b":1,"aB":1}', "value.aB is the same field as value.a_b"],
+    [proto3("google.protobuf.Timestamp a = 1;"), '{"a":"0001-01-01T00:00:00+01:00"}', "years 1 to 9999"],
     [proto3(""), '{"#17":[1]}', "value.#17 is not a field of shop.M"],
   ])("%s rejects %s", async (text, json, problem) => {
     const { hex } = await codec("Protobuf", [text]);
@@ -124,7 +192,33 @@ describe("JSON Schema", () => {
     expect(await (await of(tree)).decoded(json)).toMatchObject({ json });
   });
 
+  const only = (properties: object) => ({ properties, required: Object.keys(properties), additionalProperties: false });
+  const payment = { oneOf: [only({ card: { type: "string" } }), only({ iban: { type: "string" } })] };
+  const tagged = { anyOf: [only({ kind: { const: "a" }, n: true }), only({ kind: { enum: ["b"] }, m: true })] };
+
+  test.each<[object, string]>([
+    [{ multipleOf: 0.01 }, "1234567.89"],
+    [{ multipleOf: 0.25, type: "integer", minimum: 1 }, "1e999999999"],
+    [{ exclusiveMinimum: 2 ** 53 }, "9007199254740993"],
+    [{ uniqueItems: true }, "[9007199254740992,9007199254740993]"],
+    [{ maxLength: 1 }, '"🌊"'],
+    [{ patternProperties: { "^[\\w\\-\\_]+$": true }, additionalProperties: false }, '{"cost-centre":1}'],
+    [{ pattern: "^[\\p{L}\\w-.\\_]+$" }, '"é-."'],
+    [{ pattern: "(?i)\\A(?P<x>a)\\z" }, '"A"'],
+    [{ pattern: "^{a}$" }, '"{a}"'],
+  ])("%j accepts %s", async (schema, json) => {
+    expect(await (await of(schema)).decoded(json)).toMatchObject({ json });
+  });
+
   test.each<[object, string, string]>([
+    [payment, '{"iban":5}', "value.iban must be string"],
+    [payment, "{}", "value must have required properties card; value must have required properties iban"],
+    [tagged, '{"kind":"b","n":1}', "value must have required properties m"],
+    [{ anyOf: [{ type: "null" }, { type: "string" }] }, "1", "value must be null or string"],
+    [{ anyOf: [{ type: "null" }, { maxLength: 1 }] }, '"ab"', "value must not have more than 1 characters"],
+    [{ oneOf: [true, false, true] }, "1", "indexes 0, 2"],
+    [{ multipleOf: 0.01 }, "0.01000000000001", "must be multiple of 0.01"],
+    [{ maximum: 2 ** 53 }, "9007199254740993", "must be <= 9007199254740992"],
     [tree, '{"children":[{"id":"1"}]}', "value.children[0].id must be integer"],
     [tree, '{"di":1}', "value.di is not allowed"],
     [{ items: { unevaluatedProperties: false } }, '[[1],{"a":1}]', "value[1]"],

@@ -1,5 +1,6 @@
 import { isTidemarkError } from "#base/errors.ts";
 import { printable } from "#base/printable.ts";
+import { excerpt } from "#schemas/avro/model.ts";
 import { type JsonValue, parseJsonText } from "#schemas/json-text.ts";
 import { MEBIBYTE, RECORD_BYTES_MAX, reject } from "#schemas/limits.ts";
 import type { SchemaTexts } from "../compiled-schema.ts";
@@ -7,7 +8,7 @@ import type { SchemaFormat } from "../decoding.ts";
 import type { SelectedSchema } from "../schema-selection.ts";
 import type { RecordPart } from "../wire-format.ts";
 import { ByteWriter } from "./byte-writer.ts";
-import { type Encode, JsonInput } from "./json-input.ts";
+import { type Encode, JsonInput, type Warn } from "./json-input.ts";
 
 type Compile = (texts: SchemaTexts, names: readonly string[]) => Encode;
 
@@ -22,6 +23,10 @@ export interface EncoderOptions {
   readonly part: RecordPart;
   /** The Protobuf message. */
   readonly message: string | null;
+  /** Whether `--avro-json` is set. If this is omitted, errors do not suggest that option. */
+  readonly isAvroJson?: boolean;
+  /** Called once for each kind of value that is encoded although other readers may not read it. */
+  readonly warn?: (message: string) => void;
 }
 
 /** Encodes the JSON of `SchemaDecoder` in Confluent's wire format. Errors are BAD_INPUT, and name the field. */
@@ -29,8 +34,9 @@ export class SchemaEncoder {
   readonly #options: EncoderOptions;
   readonly #encode: Encode;
   readonly #prefix = Buffer.alloc(5);
+  readonly #warned = new Set<string>();
 
-  /** Loads the code for one format. Most runs encode nothing, and TypeBox is slow to load. */
+  /** Loads the code for one format. Most runs encode nothing. */
   static load(format: SchemaFormat): Promise<Compile> {
     return COMPILERS[format]();
   }
@@ -51,11 +57,34 @@ export class SchemaEncoder {
 
   /** @param defaultMessage  Applies if the options name no Protobuf message. */
   encode(json: JsonValue, defaultMessage: string | null = null): Buffer {
-    const { part, message } = this.#options;
+    const { part, message, isAvroJson = false } = this.#options;
+    const input = new JsonInput(json, part);
     return this.#explained(() => {
-      const payload = this.#encode(new JsonInput(json, part), message ?? defaultMessage);
-      return new ByteWriter().raw(this.#prefix).raw(payload).bytes;
+      try {
+        const payload = this.#encode(input, { message: message ?? defaultMessage, isAvroJson, warn: this.#warnOnce });
+        return new ByteWriter().raw(this.#prefix).raw(payload).bytes;
+      } catch (error) {
+        if (!isTidemarkError(error) || !this.#needsAvroJson(input)) throw error;
+        return reject(`${error.message}; if the input is in Avro's JSON encoding, add --avro-json`);
+      }
     });
+  }
+
+  readonly #warnOnce: Warn = ({ path }, problem) => {
+    if (!this.#warned.has(problem)) this.#options.warn?.(printable(`${excerpt(path)} ${problem}`));
+    this.#warned.add(problem);
+  };
+
+  #needsAvroJson(input: JsonInput): boolean {
+    const { schema, isAvroJson } = this.#options;
+    if (schema.format !== "Avro" || isAvroJson !== false) return false;
+    try {
+      this.#encode(input, { message: null, isAvroJson: true, warn: () => {} });
+      return true;
+    } catch (error) {
+      if (!isTidemarkError(error)) throw error;
+      return false;
+    }
   }
 
   encodeText(text: string): Buffer {

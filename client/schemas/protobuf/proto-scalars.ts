@@ -12,6 +12,8 @@ export interface ScalarType {
   readonly zero: string;
   /** The numbers of an enum, by name. */
   readonly symbols?: ReadonlyMap<string, number>;
+  /** For an enum: readers treat a number without a name as an unknown field. */
+  readonly isClosed?: boolean;
 }
 
 const scalar = (wireType: number, read: ScalarType["read"], zero = "0"): ScalarType => ({

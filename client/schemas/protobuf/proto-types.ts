@@ -1,7 +1,7 @@
 import * as wkt from "@bufbuild/protobuf/wkt";
 import { checkedName, reject } from "#schemas/limits.ts";
 import { builtInFile, builtInNames } from "#schemas/protobuf/built-in-files.ts";
-import { has, scalarName } from "#schemas/protobuf/descriptors.ts";
+import { defaultJsonName, has, scalarName } from "#schemas/protobuf/descriptors.ts";
 import { enumType, NULL_VALUE, SCALAR_TYPES, type ScalarType } from "./proto-scalars.ts";
 
 /** Resolving a name takes one lookup for each enclosing scope. These two limits bound the total. */
@@ -12,6 +12,8 @@ const META_FILES = /\/(?:api|descriptor|meta|plugin|type|\w+_features)\.proto$/;
 
 export interface Field {
   readonly name: string;
+  /** The name in Protobuf's JSON mapping. */
+  readonly jsonName: string;
   readonly number: number;
   /** The quoted name and a colon. */
   readonly key: string;
@@ -48,6 +50,13 @@ interface Declared {
   readonly file: wkt.FileDescriptorProto;
 }
 
+interface Declaration {
+  readonly field: wkt.FieldDescriptorProto;
+  /** The full name of the enclosing message or package. */
+  readonly scope: string;
+  readonly file: wkt.FileDescriptorProto;
+}
+
 /**
  * The messages and enums of some files, by their full names. Other registries accept files that protoc rejects, so
  * the files are not validated, and each may use the types of all others.
@@ -55,6 +64,9 @@ interface Declared {
 export class ProtoTypes {
   readonly #parent: ProtoTypes | null;
   readonly #types = new Map<string, ScalarType | MessageType>();
+  /** By full name. Only the encoder links them, so that an invalid extension does not prevent decoding. */
+  readonly #extensions = new Map<string, Declaration>();
+  readonly #fieldNames = new Set<string>();
   #definitionCount = 0;
 
   /** A file cannot redefine a built-in type, so the decoder can rely on the fields of those. */
@@ -77,14 +89,36 @@ export class ProtoTypes {
     return this.#parent?.get(name) ?? this.#types.get(name);
   }
 
+  /**
+   * The path that a FieldMask's JSON means: `displayName` is `display_name`. Protobuf's JSON mapping cannot express a
+   * field that is declared as `displayName`, so such a name stays unless the files also declare `display_name`.
+   */
+  maskPathOf(json: string): string {
+    return json.replace(/\w+/g, (name) => {
+      const snakeCase = name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+      return this.#fieldNames.has(name) && !this.#fieldNames.has(snakeCase) ? name : snakeCase;
+    });
+  }
+
+  /** @param key  The extension's name in Protobuf's JSON mapping, such as `[shop.note]`. */
+  extensionOf(message: MessageType, key: string): Field | undefined {
+    const declaration = /^\[.*\]$/.test(key) ? this.#extensions.get(key.slice(1, -1)) : undefined;
+    if (declaration === undefined) return undefined;
+    const { field, scope } = declaration;
+    if (this.#resolve(checkedName(field.extendee), scope) !== message) return undefined;
+    const linked = this.#linked(declaration, message);
+    return { ...linked, name: key, jsonName: key, label: linked.label === "repeated" ? "repeated" : "optional" };
+  }
+
   *#declare(
     parent: wkt.FileDescriptorProto | wkt.DescriptorProto,
     { scope, file }: { scope: string; file: wkt.FileDescriptorProto },
   ): Generator<Declared> {
+    for (const field of parent.extension) this.#extensions.set(fullName(scope, field), { field, scope, file });
     for (const proto of parent.enumType) {
       if (proto.name === "") reject("an enum has no name");
       const name = this.#checked(fullName(scope, proto), 1);
-      if (this.get(name) === undefined) this.#types.set(name, enumType(proto));
+      if (this.get(name) === undefined) this.#types.set(name, { ...enumType(proto), isClosed: isClosed(proto, file) });
     }
     for (const proto of "nestedType" in parent ? parent.nestedType : parent.messageType) {
       if (proto.name === "") reject("a message has no name");
@@ -108,35 +142,41 @@ export class ProtoTypes {
   #link({ message, fields, file }: Declared): void {
     const names = new Set<string>();
     for (const field of fields) {
-      const { name, number, typeName } = field;
+      const { name, number } = field;
       if (names.has(checkedName(name)) || message.fields.has(number))
         reject(`${message.name} repeats the field ${name} = ${number}`);
       names.add(name);
-      const scalar = has(field, "type") ? SCALAR_TYPES.get(scalarName(field.type)) : undefined;
-      const type =
-        typeName === "" ? (scalar ?? reject("a field has no type")) : this.#resolve(checkedName(typeName), message);
-      const oneof = has(field, "oneofIndex") ? field.oneofIndex : null;
-      message.fields.set(number, {
-        name,
-        number,
-        key: `${JSON.stringify(name)}:`,
-        type,
-        label: labelOf(field, file),
-        oneof,
-        isRequired: isRequired(field),
-        isPacked: isPacked(field, file),
-        isGroup: type?.kind === "message" && !message.isMapEntry && isDelimited(field, file),
-      });
+      this.#fieldNames.add(name);
+      message.fields.set(number, this.#linked({ field, scope: message.name, file }, message));
     }
     if (message.isMapEntry && (message.fields.get(1)?.type?.kind !== "scalar" || !message.fields.has(2))) {
       reject(`the map entry ${message.name} needs a scalar key and a value`);
     }
   }
 
+  #linked({ field, scope, file }: Declaration, message: MessageType): Field {
+    const { name, number, typeName } = field;
+    const scalar = has(field, "type") ? SCALAR_TYPES.get(scalarName(field.type)) : undefined;
+    const type =
+      typeName === "" ? (scalar ?? reject("a field has no type")) : this.#resolve(checkedName(typeName), scope);
+    return {
+      name,
+      jsonName: field.jsonName || defaultJsonName(name),
+      number,
+      key: `${JSON.stringify(name)}:`,
+      type,
+      label: labelOf(field, file),
+      oneof: has(field, "oneofIndex") ? field.oneofIndex : null,
+      isRequired: isRequired(field),
+      isPacked: isPacked(field, file),
+      isGroup: type?.kind === "message" && !message.isMapEntry && isDelimited(field, file),
+    };
+  }
+
   /** Searches from the innermost scope outward. */
-  #resolve(name: string, user: MessageType): ScalarType | MessageType | null {
+  #resolve(name: string, innermost: string): ScalarType | MessageType | null {
     if (name.startsWith(".")) return this.get(name.slice(1)) ?? null;
-    for (let scope = user.name; ; scope = scope.slice(0, Math.max(0, scope.lastIndexOf(".")))) {
+    for (let scope = innermost; ; scope = scope.slice(0, Math.max(0, scope.lastIndexOf(".")))) {
       const type = this.get(fullName(scope, { name }));
       if (type !== undefined || scope === "") return type ?? null;
     }
@@ -146,6 +186,11 @@ export class ProtoTypes {
 const isRequired = ({ label, options }: wkt.FieldDescriptorProto): boolean =>
   label === wkt.FieldDescriptorProto_Label.REQUIRED ||
   options?.features?.fieldPresence === wkt.FeatureSet_FieldPresence.LEGACY_REQUIRED;
+
+function isClosed({ options }: wkt.EnumDescriptorProto, file: wkt.FileDescriptorProto): boolean {
+  const kind = options?.features?.enumType || file.options?.features?.enumType;
+  return kind ? kind === wkt.FeatureSet_EnumType.CLOSED : file.syntax !== "proto3" && file.syntax !== "editions";
+}
 
 function isPacked({ options }: wkt.FieldDescriptorProto, file: wkt.FileDescriptorProto): boolean {
   if (options !== undefined && has(options, "packed")) return options.packed;

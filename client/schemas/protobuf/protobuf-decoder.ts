@@ -1,5 +1,6 @@
 import type { DescriptorProto } from "@bufbuild/protobuf/wkt";
 import { checkDepth, reject } from "#schemas/limits.ts";
+import { builtInFile } from "#schemas/protobuf/built-in-files.ts";
 import { parseSourceFile, type SourceFile } from "#schemas/protobuf/source-file.ts";
 import { ByteReader } from "../byte-reader.ts";
 import type { CompiledSchema, SchemaTexts } from "../compiled-schema.ts";
@@ -17,10 +18,19 @@ function indexedFile(files: readonly SourceFile[], names: readonly string[]): So
   return file;
 }
 
-/** @param names  The name under which each text is imported. */
-export function parseProtobuf(texts: SchemaTexts, names: readonly string[]): { types: ProtoTypes; root: SourceFile } {
+/**
+ * @param names  The name under which each text is imported.
+ * @param builtInNames  More built-in files, which are all added if a text imports one of them.
+ */
+export function parseProtobuf(
+  texts: SchemaTexts,
+  names: readonly string[],
+  builtInNames: readonly string[] = [],
+): { types: ProtoTypes; root: SourceFile } {
   const files = texts.map((text) => parseSourceFile(text, { isLenient: true }));
-  return { types: ProtoTypes.of(files.map(({ proto }) => proto)), root: indexedFile(files, names) };
+  const isImported = files.some(({ proto }) => proto.dependency.some((name) => builtInNames.includes(name)));
+  const builtIn = isImported ? builtInNames.map((name) => builtInFile(name)!) : [];
+  return { types: ProtoTypes.of([...files, ...builtIn].map(({ proto }) => proto)), root: indexedFile(files, names) };
 }
 
 export function compileProtobuf(texts: SchemaTexts, names: readonly string[] = []): CompiledSchema {
