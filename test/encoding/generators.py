@@ -128,14 +128,16 @@ def set_type(random, field):
 def add_fields(random, message, full_name):
     message.oneof_decl.add(name="choice")
     for at, number in enumerate(random.sample([1, 2, 3, 15, 16, 2048, 2**29 - 1], 5)):
-        field = message.field.add(name=f"f{at}", number=number, label=Field.LABEL_OPTIONAL)
+        field = message.field.add(name=f"f_x{at}", number=number, label=Field.LABEL_OPTIONAL)
+        if random.random() < 0.2:
+            field.json_name = f"custom {at}"
         if at < 2:
             field.oneof_index = 0
         elif random.random() < 0.4:
             field.label = Field.LABEL_REPEATED
         if field.label == Field.LABEL_REPEATED and random.random() < 0.2:
-            field.type, field.type_name = Field.TYPE_MESSAGE, f".{full_name}.F{at}Entry"
-            entry = message.nested_type.add(name=f"F{at}Entry", options={"map_entry": True})
+            field.type, field.type_name = Field.TYPE_MESSAGE, f".{full_name}.FX{at}Entry"
+            entry = message.nested_type.add(name=f"FX{at}Entry", options={"map_entry": True})
             key_type = random.choice([Field.TYPE_STRING, Field.TYPE_BOOL, Field.TYPE_SINT64])
             entry.field.add(name="key", number=1, label=Field.LABEL_OPTIONAL, type=key_type)
             field = entry.field.add(name="value", number=2, label=Field.LABEL_OPTIONAL)
@@ -218,14 +220,23 @@ def json_subschema(random, depth, may_refer):
         "required": lambda: [random.choice(["a", "constructor"])],
         "properties": lambda: {random.choice(["a", "constructor"]): child()},
         "pattern": lambda: "^[A-Z]|\\-",
+        "patternProperties": lambda: {random.choice(["^[\\w\\-\\_]$", "(?i)^CON"]): child()},
+        "const": lambda: json_value(random, 1),
+        "multipleOf": lambda: random.choice([3, 7]),
+        "dependentRequired": lambda: {"a": ["constructor"]},
+        "dependentSchemas": lambda: {"a": child()},
         "format": lambda: "date",
         "uniqueItems": lambda: True,
         **dict.fromkeys(["minimum", "exclusiveMaximum", "maxLength", "minItems"], lambda: random.randrange(4)),
+        **dict.fromkeys(["maximum", "exclusiveMinimum"], lambda: random.choice([0, 3, 2**63 - 2, 2**63 - 1])),
+        **dict.fromkeys(["minLength", "maxItems", "minProperties", "maxProperties"], lambda: random.randrange(3)),
+        **dict.fromkeys(["minContains", "maxContains"], lambda: random.randrange(3)),
+        **dict.fromkeys(["if", "then", "else", "propertyNames", "unevaluatedItems"], child),
         **dict.fromkeys(["items", "additionalProperties", "unevaluatedProperties", "not", "contains"], child),
         **dict.fromkeys(["oneOf", "anyOf", "allOf", "prefixItems"], lambda: [child(), child()]),
         **({"$ref": lambda: "#/definitions/shared"} if may_refer else {}),
     }
-    return {name: keywords[name]() for name in random.sample(list(keywords), random.randint(1, 3))}
+    return {name: keywords[name]() for name in random.sample(list(keywords), random.randint(1, 5))}
 
 
 def json_schema(random):

@@ -1,6 +1,7 @@
 /*
  * node test/encoding/main.ts [--seed N] [--cases N]
- * Checks that Confluent's Python deserializers read the same values from our encoding as from their own.
+ * Checks that Confluent's Python deserializers read the same values from our encoding as from their own,
+ * and that we accept the JSON that fastavro and Protobuf print.
  */
 import { spawnSync } from "node:child_process";
 import path from "node:path";
