@@ -2,6 +2,8 @@ import { beforeEach, describe, expect, test } from "@jest/globals";
 import type { BrokerId, PartitionEpoch, PartitionIndex, TopicId } from "#base/ids.ts";
 import { NO_TOPIC_ID, offset } from "#base/ids.ts";
 import { type AclRow, type Operation, type ResourceType } from "#contract/acls.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import { writerOf } from "./records/produce-transaction.ts";
 import type { AuthorizationMode } from "../security/access-control.ts";
 import { idOf, partitionRow, TestBroker } from "../testing/test-broker.ts";
 import type { TestClient } from "../testing/test-client.ts";
@@ -147,6 +149,25 @@ describe("a topic that a client may not see", () => {
   });
 });
 
+test("DeleteTopics by name requires Describe, and reports an unknown topic to a client that has Describe", async () => {
+  const ofSecret = { resourceType: "TOPIC", resourceName: SECRET, patternType: "LITERAL", host: "*" } as const;
+  const acl: AclRow = { ...ofSecret, principal: "User:ANONYMOUS", operation: "DESCRIBE", permission: "DENY" };
+  broker.apply({ security: { decoyKey: "d", users: [], acls: [acl] } });
+  allow("DELETE", "TOPIC", SECRET);
+  allow("DESCRIBE", "TOPIC", "none");
+  const topicNames = [SECRET, "none", "open"];
+  const { responses } = await client.request(deleteTopics, 5, { topics: [], topicNames, timeoutMs: 1 });
+  expect(responses.map(({ errorCode }) => errorCode)).toEqual([TOPIC_DENIED, 3, TOPIC_DENIED]);
+  expect(broker.asked).toEqual([]);
+});
+
+test("DescribeConfigs with an empty list of keys returns all keys", async () => {
+  allow("DESCRIBE_CONFIGS", "TOPIC", "open");
+  const describeKeys = (configurationKeys: string[] | null) =>
+    client.request(describeConfigs, 4, { resources: [{ resourceType: 2, resourceName: "open", configurationKeys }] });
+  expect(await describeKeys([])).toEqual(await describeKeys(null));
+});
+
 describe("records", () => {
   const write = async (name: string, transactionalId: string | null = null) => {
     const partitionData = [{ index: P0, records: new Uint8Array(1) }];
@@ -167,6 +188,15 @@ describe("records", () => {
     allow("WRITE", "TOPIC", "open");
     // The batch is no batch, which is looked at after the rights.
     expect([await write("open"), await write("open", "id")]).toEqual([2, ID_DENIED]);
+  });
+
+  test("with an empty transactional id need no permission on it, but cannot be transactional", async () => {
+    allow("WRITE", "TOPIC", "open");
+    expect(await write("open", "")).toBe(await write("open", null));
+    const producer = { id: 1, epoch: 0, baseSequence: 0 };
+    const records = buildBatch([{ value: "v", timestamp: 1 }], { isTransactional: true, producer });
+    const topicData = [{ name: "open", partitionData: [{ index: P0, records }] }];
+    expect(writerOf({ transactionalId: "", topicData } as never).errorCode).toBe(ID_DENIED);
   });
 
   test("are refused under a transactional id without WRITE on that, in every version", async () => {

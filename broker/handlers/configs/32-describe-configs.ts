@@ -40,21 +40,24 @@ export const describeConfigsHandler = handler(
   },
 );
 
+/** Null for all keys. As in Kafka, an empty list also requests all keys. */
+const keysOf = ({ configurationKeys }: Asked): readonly string[] | null =>
+  configurationKeys?.length === 0 ? null : configurationKeys;
+
 /** The answer to an entry that names its keys grows with the entry. */
 const resourcesOnce = (resources: readonly Asked[]): Asked[] =>
-  deduplicated(resources, ({ resourceType, resourceName, configurationKeys }) =>
-    configurationKeys === null ? `${resourceType} ${resourceName}` : null,
-  );
+  deduplicated(resources, (asked) => (keysOf(asked) === null ? `${asked.resourceType} ${asked.resourceName}` : null));
 
 function describe(
   { broker, call }: { broker: BrokerContext; call: Call<unknown> },
   asked: Asked,
   detail: Detail,
 ): Result {
-  const { resourceType, resourceName, configurationKeys } = asked;
+  const { resourceType, resourceName } = asked;
   const described = configDenial(call, "DESCRIBE_CONFIGS", asked) ?? configsOf(broker, resourceType, resourceName);
   if ("errorCode" in described) return refusalOf(asked, described);
-  const wanted = described.filter(({ name }) => configurationKeys === null || configurationKeys.includes(name));
+  const keys = keysOf(asked);
+  const wanted = described.filter(({ name }) => keys === null || keys.includes(name));
   const configs = wanted.map((config) => entry(config, detail));
   return { errorCode: 0, errorMessage: null, resourceType, resourceName, configs };
 }

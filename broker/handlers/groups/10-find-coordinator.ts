@@ -67,18 +67,12 @@ const BATCHED_SINCE = 4;
 interface Place {
   readonly topic: string;
   readonly partitionOf: (key: string, partitions: number) => number;
-  /** The error for an empty key; null if an empty key has a coordinator like any other key. */
-  readonly namelessProblem: Problem | null;
 }
 
-const ofGroups: Place = {
-  topic: OFFSETS_TOPIC,
-  partitionOf: partitionFor,
-  namelessProblem: { errorCode: kafkaErrors.INVALID_GROUP_ID, errorMessage: "the group id must not be empty" },
-};
-const ofTransactions: Place = { topic: TRANSACTIONS_TOPIC, partitionOf: partitionOfKey, namelessProblem: null };
+const ofGroups: Place = { topic: OFFSETS_TOPIC, partitionOf: partitionFor };
+const ofTransactions: Place = { topic: TRANSACTIONS_TOPIC, partitionOf: partitionOfKey };
 
-const ofShares: Place = { topic: SHARES_TOPIC, partitionOf: partitionOfKey, namelessProblem: null };
+const ofShares: Place = { topic: SHARES_TOPIC, partitionOf: partitionOfKey };
 const places: ReadonlyMap<number, Place> = new Map([
   [GROUP, ofGroups],
   [TRANSACTION, ofTransactions],
@@ -126,8 +120,7 @@ function found(
   broker: BrokerContext,
   { key, place, problem, listener }: { key: string; place: Place; problem: Problem | null; listener: string },
 ): Found {
-  const ownProblem = problem ?? (key === "" ? place.namelessProblem : null);
-  if (ownProblem !== null) return { key, ...NO_COORDINATOR, ...ownProblem };
+  if (problem !== null) return { key, ...NO_COORDINATOR, ...problem };
   const topic = broker.image.topicByName(place.topic);
   const rows = topic === undefined ? [] : broker.image.partitions(topic.topicId);
   const row = rows[place.partitionOf(key, rows.length)];

@@ -156,7 +156,7 @@ describe("the coordinator", () => {
     const { client, broker } = new Scene();
     const { coordinators } = await client.request(findCoordinator, 5, { key: "", coordinatorKeys: ["g", ""] });
     expect(coordinators[0]).toMatchObject({ key: "g", nodeId: 1, host: "host-1", port: 9001, errorCode: 0 });
-    expect(coordinators[1]).toMatchObject({ key: "", errorCode: kafkaErrors.INVALID_GROUP_ID });
+    expect(coordinators[1]).toMatchObject({ key: "", nodeId: 1, errorCode: 0 });
     expect(broker.image.topicByName(OFFSETS_TOPIC)?.partitionCount).toBe(1);
     // "hello".hashCode() of Java is 99162322.
     expect(partitionFor("hello", 50)).toBe(99_162_322 % 50);

@@ -41,7 +41,7 @@ import {
   topicByNameFor,
 } from "../shared/leaders.ts";
 import { diskRejection, retained, SHARED_BYTES_MAX } from "./append-limits.ts";
-import { ProduceTransaction, writerOf } from "./produce-transaction.ts";
+import { ProduceTransaction, transactionalIdOf, writerOf } from "./produce-transaction.ts";
 import type { HostedReplica } from "../../replication/hosted-replica.ts";
 import { storedCompression } from "./stored-compression.ts";
 
@@ -259,7 +259,8 @@ class ProduceOperation {
 
   /** The error of the whole request, or 0. Also records the transaction that the request continues. */
   #generalError(): number {
-    const { acks, transactionalId } = this.#request;
+    const { acks } = this.#request;
+    const transactionalId = transactionalIdOf(this.#request);
     if (transactionalId !== null && !this.#call.may("WRITE", "TRANSACTIONAL_ID", transactionalId)) {
       return kafkaErrors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     }

@@ -30,18 +30,22 @@ interface Writer {
 
 const NO_WRITER: Writer = { errorCode: 0, producer: null };
 
+/** An empty transactional id means none: brod sends it with every non-transactional request. */
+export const transactionalIdOf = ({ transactionalId }: ProduceRequest): string | null =>
+  transactionalId === "" ? null : transactionalId;
+
 /**
  * The producer of a request's transactional batches. They require a transactional id, and must all belong to one
  * producer; otherwise Kafka rejects the entire request. The request may contain non-transactional batches too.
  */
-export function writerOf({ transactionalId, topicData }: ProduceRequest): Writer {
+export function writerOf(request: ProduceRequest): Writer {
   let writer = NO_WRITER;
-  for (const { partitionData } of topicData) {
+  for (const { partitionData } of request.topicData) {
     for (const { records } of partitionData) {
       if (records === null || records.length < BATCH_HEADER_BYTES || !isTransactional(records, 0)) continue;
       // Older message formats have other fields at that position. They are rejected later.
       if (magicOf(records, 0) !== MAGIC_V2) continue;
-      if (transactionalId === null) return refused(kafkaErrors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+      if (transactionalIdOf(request) === null) return refused(kafkaErrors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
       const [id, epoch] = [producerIdOf(records, 0), producerEpochOf(records, 0)];
       const { producer } = writer;
       if (producer === null) writer = { errorCode: 0, producer: { id, epoch } };

@@ -64,14 +64,22 @@ function partitionsOf({ image }: BrokerContext, { name, topicId }: Doomed): numb
   return topic === undefined ? 0 : image.partitions(topic.topicId).length;
 }
 
-/** Null when the client may delete the topic. It learns no name of an id whose topic it may not see. */
+/**
+ * Null when the client may delete the topic. As in Kafka, a deletion by name also requires Describe, because its result
+ * shows whether the topic exists. The client learns no name of an id whose topic it may not describe.
+ */
 function denialOf(
   { broker, call }: { broker: BrokerContext; call: Call<unknown> },
   { name, topicId }: Doomed,
 ): (Outcome & Doomed) | null {
   const known = name ?? broker.image.topic(topicId)?.name;
-  if (known === undefined || call.may("DELETE", "TOPIC", known)) return null;
-  const isShown = name !== null || call.sees("DESCRIBE", "TOPIC", known);
+  if (known === undefined) return null;
+  if (call.may("DELETE", "TOPIC", known) && (name === null || call.may("DESCRIBE", "TOPIC", name))) return null;
+  const mayDescribe = call.sees("DESCRIBE", "TOPIC", known);
+  if (mayDescribe && broker.image.topicByName(known) === undefined) {
+    return { name, topicId, ...refused(kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION, `topic ${known} does not exist`) };
+  }
+  const isShown = name !== null || mayDescribe;
   const errorMessage = "Authorization failed.";
   return { name: isShown ? known : null, topicId, errorCode: kafkaErrors.TOPIC_AUTHORIZATION_FAILED, errorMessage };
 }

@@ -1,4 +1,6 @@
+import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, PartitionIndex } from "#base/ids.ts";
+import { topicNameProblem } from "#contract/topic-name.ts";
 import { type DescribeProducersResponse, describeProducers } from "#protocol/apis/61-describe-producers.ts";
 import { deduplicatedPartitions } from "../shared/deduplicate.ts";
 import { handler } from "../handler.ts";
@@ -14,6 +16,9 @@ import { findReplica, type Purpose, topicByNameFor } from "../shared/leaders.ts"
 type Partition = DescribeProducersResponse["topics"][number]["partitions"][number];
 
 function describe(purpose: Purpose, name: string, partitionIndex: PartitionIndex): Partition {
+  if (topicNameProblem(name) !== null) {
+    return { partitionIndex, errorCode: kafkaErrors.INVALID_TOPIC_EXCEPTION, activeProducers: [] };
+  }
   const at = { partition: partitionIndex, leaderEpoch: -1 as LeaderEpoch };
   const found = findReplica(purpose.broker, topicByNameFor(purpose, name), at);
   if (found.kind === "refused") return { partitionIndex, errorCode: found.errorCode, activeProducers: [] };
