@@ -4,6 +4,7 @@ import type { Address } from "../ports/network.ts";
 import { listen } from "./listen.ts";
 import { nodeHttp } from "./node-http.ts";
 import type { StartTls } from "./tcp-listener.ts";
+import { sendCloseNotifyAtDestroy } from "./tls/close-notify.ts";
 import { acceptTls } from "./tls/http-over-tls.ts";
 
 /** Clients' connections that may be open at once. */
@@ -53,6 +54,7 @@ export async function listenApi(
   server.timeout = IDLE_MS_MAX;
   server.on("connection", (socket) => {
     if (!admit(socket)) socket.destroy();
+    else if (startTls !== undefined) sendCloseNotifyAtDestroy(socket);
   });
   const closeUnknown = startTls === undefined ? null : acceptTls(server, startTls, { isRequired: true });
   server.on("clientError", (error, socket) => {

@@ -7,6 +7,7 @@ import { type Lease, leaseOf } from "../base/slab-pool.ts";
 import type { ReadPlanner } from "../base/slab-receiver.ts";
 import { sentBytesOf } from "../base/socket-progress.ts";
 import type { ByteStream } from "../ports/network.ts";
+import { sendCloseNotify } from "./tls/close-notify.ts";
 
 function ignore(): void {}
 
@@ -323,16 +324,33 @@ function writeNow(descriptor: number, written: readonly Written[], sizeBytes: nu
 
 const chunkOf = ({ chunk }: Written): Uint8Array => chunk;
 
+function notifyAndDestroy(socket: Socket): void {
+  if (!socket.destroyed) sendCloseNotify(socket);
+  socket.destroy();
+}
+
 class TlsStream extends SocketStream<Uint8Array> {
   /** So much was pending that the writer waits for `onDrain`. */
   #owesDrain = false;
+  #isDestroyed = false;
 
   /** Node decrypts one record at a time, and copies it wherever the read goes. */
   nextRead(): null {
     return null;
   }
 
+  /** Waits for the end of the turn: Node cannot send an alert while it completes a handshake or a write. */
+  override destroy(): void {
+    if (this.#isDestroyed) return;
+    this.#isDestroyed = true;
+    this.onData = ignore;
+    this.onDrain = ignore;
+    for (const { lease } of this.takeAll()) lease?.release();
+    setImmediate(notifyAndDestroy, this.socket);
+  }
+
   protected override add(written: Written): void {
+    if (this.#isDestroyed) return written.lease?.release();
     const mustWait = this.socket.writableLength > 0 || this.writtenBytes + written.chunk.length > ENCRYPTED_BYTES_MAX;
     super.add(mustWait ? waiting(written) : written);
   }

@@ -33,7 +33,7 @@ export interface ByteStream {
   resume(): void;
   /** Sends what is pending, then closes. */
   close(): void;
-  /** Closes at once. Pending bytes are lost. */
+  /** Closes without waiting for the peer. Pending bytes are lost. With TLS, a peer that reads gets `close_notify`. */
   destroy(): void;
   /** The receiver may read a chunk only until `onData` returns: the next chunk uses the same memory. */
   onData: (chunk: Uint8Array) => void;

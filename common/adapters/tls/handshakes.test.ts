@@ -5,6 +5,7 @@ import { Duplex } from "node:stream";
 import { connect as connectTls, type ConnectionOptions, type TLSSocket } from "node:tls";
 import { silent } from "../../base/logging.ts";
 import type { ByteStream } from "../../ports/network.ts";
+import { listenApi } from "../api-listener.ts";
 import { listenTcp } from "../tcp-listener.ts";
 import { type CertificateFiles, type Credentials, credentialsOf } from "./credentials.ts";
 import { bits, sequence } from "./der.ts";
@@ -98,6 +99,61 @@ const echo = (socket: Socket, words: string): Promise<string> =>
     socket.on("close", () => reject(new Error("closed")));
     socket.write(words);
   });
+
+/** A TLS 1.2 client, whose record types are not encrypted. Resolves to the type of the last record that it received. */
+async function lastRecordType(port: number, use: (socket: TLSSocket) => unknown): Promise<number> {
+  const transport = connect(port, host);
+  const chunks: Buffer[] = [];
+  const relay = new Duplex({ read() {}, write: (chunk: Buffer, _, done) => transport.write(chunk, () => done()) });
+  transport.on("data", (chunk: Buffer) => chunks.push(chunk) && relay.push(chunk));
+  await Promise.all([ended(transport), use(client(port, { socket: relay, maxVersion: "TLSv1.2" }).resume())]);
+  const received = Buffer.concat(chunks);
+  let type = 0;
+  for (let at = 0; at < received.length; at += 5 + received.readUInt16BE(at + 3)) type = received[at]!;
+  return type;
+}
+
+describe("a destroyed TLS stream", () => {
+  const ALERT = 21;
+
+  test.each([0, 100])("sends close_notify after a write of %i bytes in the same turn", async (sizeBytes) => {
+    const { port, streams } = await echoing();
+    const type = await lastRecordType(port, async (socket) => {
+      await echo(socket, "hello");
+      if (sizeBytes > 0) streams[0]!.write(Buffer.alloc(sizeBytes));
+      streams[0]!.destroy();
+    });
+    expect(type).toBe(ALERT);
+  });
+
+  test("sends close_notify in the turn of the handshake", async () => {
+    const startTls = new Handshakes(silent).with({ current: credentials }, { isBetweenProcesses: false });
+    const listener = await listenTcp({ host, port: 0 }, (stream) => stream.destroy(), { startTls });
+    undo.push(() => listener.close());
+    expect(await lastRecordType(listener.address.port, () => {})).toBe(ALERT);
+  });
+
+  test("of the HTTP API sends close_notify when the server closes an idle connection", async () => {
+    const startTls = new Handshakes(silent).with({ current: credentials }, { isBetweenProcesses: false });
+    const listener = await listenApi({ host, port: 0 }, (_, response) => response.end(), { startTls });
+    const type = await lastRecordType(listener.address.port, async (socket) => {
+      await echo(socket, "GET / HTTP/1.1\r\nhost: h\r\n\r\n");
+      await listener.close(60_000);
+    });
+    expect(type).toBe(ALERT);
+  });
+
+  test("does not wait for a client that does not read", async () => {
+    const { port, streams } = await echoing();
+    const socket = client(port);
+    await echo(socket, "hello");
+    socket.pause();
+    const stream = streams[0]!;
+    stream.write(Buffer.alloc(32 * 1024 * 1024));
+    stream.destroy();
+    await expect(new Promise<void>((resolve) => (stream.onClose = resolve))).resolves.toBeUndefined();
+  });
+});
 
 describe("a port that speaks TLS", () => {
   test("keeps a paused stream open until it resumes, when the client closes behind its last bytes", async () => {
