@@ -1,21 +1,24 @@
 /*
  * The same requests of three users to a real Kafka and to Tidemark, on clusters that are closed alike: whatever is
  * answered differently has to stand in `differences.ts`, and what stands there has to differ. A plain program. With
- * `--ci` it asks in less than a minute what one user may do, and needs Java and Maven.
+ * `--ci` it asks in less than a minute what one user may do, and with `--matrix` it runs only matrix.ts. It needs Java
+ * and Maven.
  */
 import { java } from "../../harness/clients/installers.ts";
 import { cleanUpAtExit } from "../../harness/exit.ts";
 import { differences } from "./differences.ts";
 import { essence } from "./essence.ts";
 import { logins } from "./logins.ts";
+import { fieldResponses, permissionResponses, prepareMatrix } from "./matrix.ts";
 import { podLogin } from "./pod-login.ts";
 import { questions, type World } from "./questions.ts";
 import { RawClient } from "./raw-client.ts";
 import { type Closed, furnish, kafka, PASSWORD, tidemark } from "./systems.ts";
 
 const isCi = process.argv.includes("--ci");
+const isMatrixOnly = process.argv.includes("--matrix");
 /** bob may do nothing, and admin everything; alice has rights of every kind. */
-const USERS = isCi ? ["alice"] : ["bob", "alice", "admin"];
+const USERS = isMatrixOnly ? [] : isCi ? ["alice"] : ["bob", "alice", "admin"];
 
 type Answers = Map<string, string>;
 
@@ -35,7 +38,9 @@ async function ask({ bootstrap }: Closed, world: World): Promise<Answers> {
       client.close();
     }
   }
-  return answers;
+  if (isCi) return answers;
+  await prepareMatrix(bootstrap);
+  return new Map([...answers, ...(await permissionResponses(bootstrap)), ...(await fieldResponses(bootstrap))]);
 }
 
 async function answersOf(start: () => Promise<Closed>): Promise<Answers> {
@@ -76,8 +81,9 @@ const { command } = installed;
 const classPath = { ...command, args: command.args.slice(0, -1) };
 const theirs = await answersOf(() => kafka(classPath));
 const ours = await answersOf(tidemark);
-const complaint = isCi ? null : await podLogin(classPath);
+const triesToken = !isCi && !isMatrixOnly;
+const complaint = triesToken ? await podLogin(classPath) : null;
 const says =
   complaint === null ? "authenticates with a token from a file" : `fails to authenticate with a token: ${complaint}`;
-if (!isCi) process.stdout.write(`security: Kafka's own client ${says}\n`);
+if (triesToken) process.stdout.write(`security: Kafka's own client ${says}\n`);
 process.exit(judge(theirs, ours) === 0 && complaint === null ? 0 : 1);

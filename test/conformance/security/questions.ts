@@ -190,6 +190,7 @@ export const questions: Readonly<Record<string, Question>> = {
     producer: { id: 1, epoch: 0, baseSequence: 0 },
   }),
   "records written under a transactional id alone": record("id", { topics: ["none"] }),
+  "records written with an empty transactional id": record(""),
   "records read": fetched(-1),
   "records read as a broker": fetched(1),
   "ends of logs": (client) =>

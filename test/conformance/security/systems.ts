@@ -62,7 +62,7 @@ export async function kafka(java: Command): Promise<Closed> {
 }
 
 /** For each mechanism in a request of its own: Kafka takes one user once. */
-async function setPassword(client: RawClient, name: string): Promise<void> {
+export async function setPassword(client: RawClient, name: string): Promise<void> {
   for (const mechanism of scramMechanismNames) await setOne(client, name, mechanism);
 }
 
@@ -74,7 +74,7 @@ async function setOne(client: RawClient, name: string, mechanism: ScramMechanism
     throw new Error(`no user ${name}: ${JSON.stringify(answer)}`);
 }
 
-const rule = (said: Partial<AclRow>): AclRow => ({
+export const rule = (said: Partial<AclRow>): AclRow => ({
   resourceType: "TOPIC",
   resourceName: "",
   patternType: "LITERAL",
@@ -99,6 +99,17 @@ const RULES: readonly AclRow[] = [
   rule({ resourceName: "*", principal: "User:carol" }),
 ];
 
+export async function createRules(client: RawClient, rules: readonly AclRow[]): Promise<void> {
+  const creations = rules.map((row) => ({
+    ...row,
+    resourceType: resourceTypes[row.resourceType],
+    resourcePatternType: patternTypes[row.patternType],
+    operation: operations[row.operation],
+    permissionType: permissions[row.permission],
+  }));
+  await client.ask(createAcls, 3, { creations });
+}
+
 /** The same on every cluster: topics, users, rules. */
 export async function furnish({ bootstrap }: Closed): Promise<World> {
   const client = await RawClient.to(bootstrap);
@@ -113,14 +124,7 @@ export async function furnish({ bootstrap }: Closed): Promise<World> {
     configs: [],
   }));
   await client.ask(createTopics, 7, { topics, timeoutMs: 10_000, validateOnly: false });
-  const creations = RULES.map((row) => ({
-    ...row,
-    resourceType: resourceTypes[row.resourceType],
-    resourcePatternType: patternTypes[row.patternType],
-    operation: operations[row.operation],
-    permissionType: permissions[row.permission],
-  }));
-  await client.ask(createAcls, 3, { creations });
+  await createRules(client, RULES);
   const topicIds = await untilLed(client);
   await untilCoordinated(client);
   client.close();
