@@ -25,6 +25,7 @@ import {
   ofTheProject,
   python,
   rskafka,
+  sarama,
 } from "../harness/clients/installers.ts";
 
 const noPlugin = "it needs a third-party plugin for the codec";
@@ -185,6 +186,18 @@ export const clients: readonly Client[] = [
       "exactly-once processing": "its producer has no transactions",
       "cooperative rebalance": noCooperation,
       "static membership": "it has no static membership",
+      "offset reset policy none": "without a committed offset it always resets to the earliest or latest offset",
+      ...classicOnly,
+      "share group": noShares,
+    },
+  },
+  {
+    name: "Sarama",
+    language: "Go",
+    login: "SCRAM-SHA-512",
+    features,
+    install: sarama,
+    lacks: {
       "offset reset policy none": "without a committed offset it always resets to the earliest or latest offset",
       ...classicOnly,
       "share group": noShares,

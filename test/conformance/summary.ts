@@ -62,6 +62,10 @@ ${totalOf(open)}. The [full results](../../test/conformance/results.md) describe
 \`–\` means that the client lacks the feature. See also [client settings](../get-started/clients.md).
 
 ${withVersions(matrix)}
+These widely used clients are not tested: Confluent.Kafka (.NET), confluent-kafka-go (except its serializers),
+rust-rdkafka, rdkafka-ruby, php-rdkafka and node-rdkafka, which all wrap librdkafka; and aiokafka, ruby-kafka and brod
+(Erlang, Elixir), which implement the protocol themselves.
+
 ## Serializers
 Each library uses the built-in schema registry, and reads what the others wrote. Confluent's Java serializers are not
 in this suite, because they are not on Maven Central.

@@ -92,6 +92,7 @@ async function goDriver(name: string): Promise<Installed> {
 
 export const franzGo = (): Promise<Installed> => goDriver("franz-go");
 export const kafkaGo = (): Promise<Installed> => goDriver("kafka-go");
+export const sarama = (): Promise<Installed> => goDriver("sarama");
 
 /** One program drives both libraries. */
 export async function goSerializers(driver: string, module: string): Promise<Installed> {
