@@ -47,7 +47,7 @@ import { copiesOf } from "./replication/mirror/lag-reporter.ts";
 import { addRackMetrics } from "./replication/rack-traffic.ts";
 import { ReplicaManager } from "./replication/replica-manager.ts";
 import { AccessControl } from "./security/access-control.ts";
-import { Authentication } from "./security/authentication.ts";
+import { Authentication, namingOf } from "./security/authentication.ts";
 import { OAUTH_KEYS_FILE } from "./security/oauth/stored-keys.ts";
 import { addOauthMetrics } from "./security/oauth/token-issuers.ts";
 import { KafkaServer } from "./server/kafka-server.ts";
@@ -348,7 +348,11 @@ export class RunningBroker {
     const { setup, image, metrics, peerLogger } = this.#base;
     const { authorization = null } = setup.security ?? {};
     if (authorization === null) return null;
-    return new AccessControl({ logger: peerLogger, metrics }, { ...authorization, security: () => image.security });
+    const naming = namingOf([...(setup.security?.logins.values() ?? [])]);
+    return new AccessControl(
+      { logger: peerLogger, metrics },
+      { ...authorization, naming, security: () => image.security },
+    );
   }
 
   #newAuthentication(): Authentication | null {

@@ -138,6 +138,14 @@ test("the client re-authenticates with the current token before its session expi
   expect(broker.requests.slice(3)).toEqual(["SaslHandshake v1", "SaslAuthenticate v2", "Metadata v12", "Metadata v12"]);
 });
 
+test("the client replies to the challenge with which a broker rejects its token", async () => {
+  const messages: string[] = [];
+  const broker = await saslBroker((message) => (messages.push(message), '{"status":"invalid_token"}'));
+  const client = clientOf([broker], { sasl: { mechanism: "OAUTHBEARER", token: async () => "t", extensions: {} } });
+  await expect(client.metadata([])).rejects.toThrow("(invalid_token); the broker's log has the reason");
+  expect(messages.slice(0, 2)).toEqual(["n,,\x01auth=Bearer t\x01\x01", "\x01"]);
+});
+
 test("the client reconnects if a broker rejects its re-authentication", async () => {
   // Brokers reject a second handshake within a second, which is when a token that is about to expire needs one.
   const codes = [0, kafkaErrors.ILLEGAL_SASL_STATE];

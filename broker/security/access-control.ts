@@ -2,6 +2,7 @@ import type { Logger } from "#base/logging.ts";
 import type { Counter, Metrics } from "#base/metrics.ts";
 import type { AclRow, Operation, ResourceType } from "#contract/acls.ts";
 import type { Security } from "#contract/security.ts";
+import { type ClientNaming, superUserWarnings, unmatchedPrincipal } from "#contract/token-naming.ts";
 import { Authorizer, type ClientIdentity, type Rights } from "./authorizer.ts";
 
 /** `Enforce`: what no rule allows is refused. `Report`: it is only said, so that rules can be tried. */
@@ -12,6 +13,12 @@ export interface AuthorizationRules {
   /** Principals, as "User:admin", that may do everything. */
   readonly superUsers: readonly string[];
   readonly mode: AuthorizationMode;
+}
+
+interface AccessOptions extends AuthorizationRules {
+  readonly security: () => Security | null;
+  /** If omitted, no listener has OAuth or client certificates. */
+  readonly naming?: ClientNaming;
 }
 
 /** Who has not logged in. */
@@ -27,15 +34,22 @@ export class AccessControl {
   /** Clients can cause what is said in it. */
   readonly #logger: Logger;
   readonly #denials: Counter;
+  readonly #naming: ClientNaming;
+  #reviewedRules = NO_RULES;
+  #loggedWarnings: ReadonlySet<string> = new Set();
 
   constructor(
     ports: { logger: Logger; metrics: Metrics },
-    { superUsers, mode, security }: AuthorizationRules & { security: () => Security | null },
+    { superUsers, mode, security, naming = { issuers: [], hasCertificates: false } }: AccessOptions,
   ) {
     this.#authorizer = new Authorizer(superUsers);
     this.#mode = mode;
     this.#security = security;
     this.#logger = ports.logger;
+    this.#naming = naming;
+    for (const why of superUserWarnings(superUsers, naming.issuers)) {
+      this.#logger.warn("superusers do not fit the OAuth settings", { why });
+    }
     this.#denials = ports.metrics.counter(
       "tidemark_authorization_denials_total",
       "Operations denied by ACLs. In authorization mode Report, operations that would have been denied.",
@@ -53,7 +67,25 @@ export class AccessControl {
   }
 
   rightsOf(client: Client): Rights {
+    if (this.#naming.issuers.length > 0 && this.rules !== this.#reviewedRules) this.#reviewRules();
     return this.#authorizer.rightsOf(this.rules, client);
+  }
+
+  /** Null, or why no client of this broker's listeners can match the ACL. */
+  warningAbout(acl: AclRow): string | null {
+    const hasPassword = (user: string): boolean =>
+      Object.keys(this.#security()?.users.get(user)?.verifiers ?? {}).length > 0;
+    return unmatchedPrincipal(acl, this.#naming, hasPassword);
+  }
+
+  /** Covers the ACLs of every source, and those that were stored before a listener got its prefix. */
+  #reviewRules(): void {
+    this.#reviewedRules = this.rules;
+    const warnings = new Set(
+      this.rules.values().flatMap((acl) => [this.warningAbout(acl)].filter((why) => why !== null)),
+    );
+    for (const why of warnings) if (!this.#loggedWarnings.has(why)) this.#logger.warn("ACL has no effect", { why });
+    this.#loggedWarnings = warnings;
   }
 
   /** Says that a client asked for something that it may not do. True when it is served all the same. */

@@ -1,5 +1,6 @@
 import type { Random } from "#base/random.ts";
 import type { Security } from "#contract/security.ts";
+import type { ClientNaming } from "#contract/token-naming.ts";
 import { principalOf, type SaslMechanism, type ScramMechanism, type Verifier } from "#contract/users.ts";
 import { ANONYMOUS } from "./access-control.ts";
 import { type CertificateRules, type NameOf, namesBy } from "./certificate-names.ts";
@@ -9,7 +10,7 @@ import { OauthLogin } from "./oauth/oauth-login.ts";
 import type { IssuerRules } from "./oauth/token-issuer.ts";
 import { TokenIssuers, type TokenIssuersPorts } from "./oauth/token-issuers.ts";
 import { type Claim, Passwords, PlainLogin } from "./plain.ts";
-import { SaslSession } from "./sasl-session.ts";
+import { type EndedLogin, SaslSession } from "./sasl-session.ts";
 import { ScramLogin } from "./scram.ts";
 
 /** How clients of one listener log in. */
@@ -27,6 +28,11 @@ export const authenticatesAllClients = (logins: ListenerLogins | null): boolean 
 
 export const hasGroupsClaim = (logins: ListenerLogins | null): boolean =>
   logins?.issuers.some(({ groupsClaim }) => groupsClaim !== undefined) === true;
+
+export const namingOf = (all: readonly ListenerLogins[]): ClientNaming => ({
+  issuers: all.flatMap(({ issuers }) => issuers).filter(({ isKubernetes }) => !isKubernetes),
+  hasCertificates: all.some(({ mechanisms, certificates }) => mechanisms.length === 0 && certificates !== undefined),
+});
 
 export interface AuthenticationOptions {
   /** By listener. The other listeners do not authenticate clients. */
@@ -99,7 +105,10 @@ export class Authentication implements Credentials {
   }
 
   /** The SASL session of a new connection from `host`; null if the listener does not require SASL. */
-  sessionOn(listener: string, host: string): SaslSession | null {
+  sessionOn(
+    listener: string,
+    { host, onEnded }: { host: string; onEnded: (login: EndedLogin) => void },
+  ): SaslSession | null {
     const logins = this.#options.logins.get(listener);
     if (logins === undefined || logins.mechanisms.length === 0) return null;
     return new SaslSession({
@@ -108,6 +117,7 @@ export class Authentication implements Credentials {
       newLogin: (mechanism) => this.#newLogin(mechanism, { issuers: logins.issuers, host }),
       isCurrent: (proven) => this.isCurrent(proven),
       lifetimeMs: this.#options.lifetimeMs,
+      onEnded,
     });
   }
 

@@ -34,7 +34,8 @@ export interface Unavailable {
 
 /** What follows from one message of a login. */
 export type LoginStep =
-  | { readonly kind: "next"; readonly token: Uint8Array }
+  /** With `failure`, the token tells the client of it, and the client's reply only ends the exchange. */
+  | { readonly kind: "next"; readonly token: Uint8Array; readonly failure?: Failed }
   | { readonly kind: "done"; readonly token: Uint8Array; readonly proven: Proven }
   | Unavailable
   | Failed;

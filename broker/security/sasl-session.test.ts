@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from "@jest/globals";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { Verifier } from "#contract/users.ts";
 import { TOO_MANY_LOGINS, type Login, type LoginStep, WRONG_PASSWORD } from "./login.ts";
-import { SaslSession } from "./sasl-session.ts";
+import { type EndedLogin, SaslSession } from "./sasl-session.ts";
 
 const [PRODUCE, HANDSHAKE, API_VERSIONS, AUTHENTICATE] = [0, 17, 18, 36];
 const NOTHING = new Uint8Array(0);
@@ -13,7 +13,10 @@ let lifetimeMs: number;
 let verifiers: Map<string, Verifier>;
 let session: SaslSession;
 
+let ended: EndedLogin[];
+
 beforeEach(() => {
+  ended = [];
   clock = new FakeClock();
   lifetimeMs = 0;
   verifiers = new Map([
@@ -26,6 +29,7 @@ beforeEach(() => {
     isCurrent: (proven) => "verifier" in proven && verifiers.get(proven.user)?.storedKey === proven.verifier.storedKey,
     newLogin: () => nameIsEnough,
     lifetimeMs: () => lifetimeMs,
+    onEnded: (login) => void ended.push(login),
   });
 });
 
@@ -96,7 +100,7 @@ describe("a connection that is logged in", () => {
 
 test("a client whose login nobody could look at gets no answer: it would take one as final", async () => {
   expect([await logIn("late"), session.principal]).toEqual([null, null]);
-  expect(session.refusal).toBe("too many concurrent authentication attempts from the client's address");
+  expect(ended.at(-1)?.refusal).toBe("too many concurrent authentication attempts from the client's address");
 });
 
 describe("a connection with a lifetime", () => {

@@ -1,7 +1,7 @@
 import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { principalOf, type SaslMechanism } from "#contract/users.ts";
-import type { Login, LoginStep, Proven } from "./login.ts";
+import type { Failed, Login, LoginStep, Proven } from "./login.ts";
 
 /** Kafka's keys of the requests by which clients log in. */
 const SASL_HANDSHAKE_KEY = 17;
@@ -22,8 +22,6 @@ export interface AuthenticateAnswer extends SaslAnswer {
   readonly token: Uint8Array;
   /** The time until the client must reauthenticate; 0 if the session does not expire. */
   readonly lifetimeMs: number;
-  /** The result of the authentication; omitted unless this message completes it. */
-  readonly ended?: EndedLogin;
 }
 
 export interface EndedLogin {
@@ -32,6 +30,8 @@ export interface EndedLogin {
   readonly principal: string | null;
   /** Null: the client is logged in. */
   readonly refusal: string | null;
+  /** The broker could not verify the credentials, and the client may retry. */
+  readonly isRetriable?: true;
 }
 
 export interface SaslSessionOptions {
@@ -43,6 +43,8 @@ export interface SaslSessionOptions {
   newLogin(mechanism: SaslMechanism): Login;
   /** `connections.max.reauth.ms`; 0: no end. */
   lifetimeMs(): number;
+  /** Called once for each authentication, as soon as its result is known: the client may never read the result. */
+  onEnded(login: EndedLogin): void;
 }
 
 const answer = (errorCode: number, errorMessage: string | null, { isLast }: { isLast: boolean }): SaslAnswer => ({
@@ -66,7 +68,7 @@ export class SaslSession {
   #groups: readonly string[] | undefined;
   #provenAtMs = Number.NEGATIVE_INFINITY;
   #endMs = Number.POSITIVE_INFINITY;
-  #refusal: string | null = null;
+  #isFailureReported = false;
 
   constructor(options: SaslSessionOptions) {
     this.#options = options;
@@ -80,11 +82,6 @@ export class SaslSession {
   /** The group principals of the last authentication, which replaces the array; undefined without groups. */
   get groups(): readonly string[] | undefined {
     return this.#groups;
-  }
-
-  /** Why the last login failed, for the broker's log; null: it did not. */
-  get refusal(): string | null {
-    return this.#refusal;
   }
 
   get mechanisms(): readonly SaslMechanism[] {
@@ -108,6 +105,7 @@ export class SaslSession {
     const { mechanisms, newLogin } = this.#options;
     const isLoggedIn = this.#proven !== null;
     if (this.#login !== null) {
+      this.#reportFailure({ why: "the client sent a second SASL handshake before it had authenticated" });
       return answer(kafkaErrors.ILLEGAL_SASL_STATE, "a SASL mechanism was already selected", { isLast: true });
     }
     if (isLoggedIn && !this.#mayReauthenticate()) {
@@ -116,11 +114,17 @@ export class SaslSession {
     const known = mechanisms.find((one) => one === mechanism);
     const isOther = isLoggedIn && known !== this.#mechanism;
     if (known === undefined || isOther) {
+      const refusal = isOther
+        ? "re-authentication must not change the SASL mechanism"
+        : "the listener does not support the client's SASL mechanism";
+      // An unknown name is arbitrary text from the client.
+      this.#options.onEnded({ mechanism: known ?? "SASL", principal: this.#principal, refusal });
       return answer(kafkaErrors.UNSUPPORTED_SASL_MECHANISM, null, { isLast: true });
     }
     this.#mechanism = known;
     this.#hasBareTokens = hasBareTokens;
     this.#login = newLogin(known);
+    this.#isFailureReported = false;
     return answer(kafkaErrors.NONE, null, { isLast: false });
   }
 
@@ -135,12 +139,13 @@ export class SaslSession {
     }
     const step = await login.take(token);
     if (step.kind === "next") {
+      if (step.failure !== undefined) this.#reportFailure(step.failure);
       return { ...answer(kafkaErrors.NONE, null, { isLast: false }), token: step.token, lifetimeMs: 0 };
     }
     this.#login = null;
     if (step.kind === "unavailable") {
+      this.#options.onEnded({ mechanism: `${this.#mechanism}`, principal: null, refusal: step.why, isRetriable: true });
       // Clients take an answer with an error as final.
-      this.#refusal = step.why;
       return null;
     }
     return this.#end(step);
@@ -149,13 +154,12 @@ export class SaslSession {
   #end(step: Exclude<LoginStep, { kind: "next" | "unavailable" }>): AuthenticateAnswer {
     const isOtherUser = step.kind === "done" && this.#proven !== null && this.#proven.user !== step.proven.user;
     if (step.kind === "failed" || isOtherUser) {
-      this.#refusal = step.kind === "failed" ? step.why : "re-authentication must not change the user";
+      this.#reportFailure(
+        step.kind === "failed" ? step : { why: "re-authentication must not change the user", user: step.proven.user },
+      );
       const says = `Authentication failed: invalid credentials with SASL mechanism ${this.#mechanism}`;
       const refusal = answer(kafkaErrors.SASL_AUTHENTICATION_FAILED, says, { isLast: true });
-      const user = step.kind === "failed" ? step.user : step.proven.user;
-      const principal = user === undefined ? null : principalOf(user);
-      const ended = { mechanism: `${this.#mechanism}`, principal, refusal: this.#refusal };
-      return { ...refusal, token: NOTHING, lifetimeMs: 0, ended };
+      return { ...refusal, token: NOTHING, lifetimeMs: 0 };
     }
     const { proven, token } = step;
     const nowMs = this.#options.clock.monotonic();
@@ -170,8 +174,15 @@ export class SaslSession {
     );
     const isTimed = this.#endMs !== Number.POSITIVE_INFINITY;
     const lifetimeMs = isTimed ? Math.max(1, Math.floor(this.#endMs - nowMs)) : 0;
-    const ended = { mechanism: `${this.#mechanism}`, principal: this.principal, refusal: null };
-    return { ...answer(kafkaErrors.NONE, null, { isLast: false }), token, lifetimeMs, ended };
+    this.#options.onEnded({ mechanism: `${this.#mechanism}`, principal: this.#principal, refusal: null });
+    return { ...answer(kafkaErrors.NONE, null, { isLast: false }), token, lifetimeMs };
+  }
+
+  #reportFailure({ why, user }: Omit<Failed, "kind">): void {
+    if (this.#isFailureReported) return;
+    this.#isFailureReported = true;
+    const principal = user === undefined ? null : principalOf(user);
+    this.#options.onEnded({ mechanism: `${this.#mechanism}`, principal, refusal: why });
   }
 
   #mayReauthenticate(): boolean {

@@ -420,17 +420,8 @@ export class Connection extends ConnectionIdentity implements RequestOwner {
     this.#isFlushDue = false;
     const isLast = this.#answers.writeReady(this.#stream, this.#shared.metrics);
     this.#countOutput();
-    if (isLast) this.#closeBehindAnswer();
+    if (isLast) this.close();
     else if (this.#isPaused) this.#work();
-  }
-
-  #closeBehindAnswer(): void {
-    if (this.session?.principal === null) {
-      this.#shared.metrics.refusals.add(1);
-      const why = this.session.refusal ?? "the listener does not support the client's SASL mechanism";
-      this.#shared.logger.warn("authentication failed; closing the connection", { remote: this.remote, why });
-    }
-    this.close();
   }
 
   #refuseStream(problem: FrameProblem): void {

@@ -8,6 +8,7 @@ import { handlers, interBrokerHandlers, versionRefusal } from "../handlers/table
 import { ConnectionLimits } from "../quotas/connection-limits.ts";
 import { ANONYMOUS } from "../security/access-control.ts";
 import type { Authentication } from "../security/authentication.ts";
+import type { EndedLogin } from "../security/sasl-session.ts";
 import { hostOf } from "./connection-identity.ts";
 import { Connection } from "./connection.ts";
 import type { ConnectionShared, ConnectionLimits as Limits } from "./connection-shared.ts";
@@ -85,6 +86,18 @@ export class KafkaServer {
     return this.#connections.size;
   }
 
+  /** Writes the results of a connection's SASL authentications to the log and the audit log. */
+  #loginReporter(remote: string): (login: EndedLogin) => void {
+    return ({ mechanism, principal, refusal, isRetriable }) => {
+      const who = { principal: principal ?? "unknown", host: hostOf(remote) };
+      if (isRetriable !== true) this.#broker.audit.login(who, { by: mechanism, refusal });
+      if (refusal === null) return;
+      this.#shared.metrics.refusals.add(1);
+      const fields = { remote, mechanism, ...(principal !== null && { principal }), why: refusal };
+      this.#logger.warn("authentication failed; closing the connection", fields);
+    };
+  }
+
   /**
    * Serves a client of `listener`, unless there are too many connections already, or they come too fast.
    * @param subject  of its certificate; null without one.
@@ -94,7 +107,8 @@ export class KafkaServer {
       this.#shared.metrics.refusals.add(1);
       return stream.destroy();
     }
-    const session = this.#authentication?.sessionOn(listener, hostOf(stream.remote)) ?? null;
+    const onEnded = this.#loginReporter(stream.remote);
+    const session = this.#authentication?.sessionOn(listener, { host: hostOf(stream.remote), onEnded }) ?? null;
     const knowsUsers = session === null || this.#authentication?.isReady === true;
     if (!knowsUsers || this.#broker.access?.isReady === false) {
       this.#shared.metrics.refusals.add(1);

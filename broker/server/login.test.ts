@@ -260,6 +260,50 @@ describe("a client with a token", () => {
     await client.closed();
   });
 
+  test.each([
+    ["does not reply", false],
+    ["replies", true],
+  ])("that is rejected is logged and audited once, with the failed check, if it %s", async (_, replies) => {
+    const issuers = [{ ...rules, requiredClaims: { email_verified: "true" } }];
+    broker = new TestBroker({
+      logins: { mechanisms: ["OAUTHBEARER"], issuers },
+      config: { "audit.log.enable": "true" },
+    });
+    setPassword("alice", "secret");
+    const token = tokenOf("erin");
+    const [client] = await begin(`n,,\x01auth=Bearer ${token}\x01\x01`);
+    if (replies) expect((await later(send(client, "\x01"))).errorMessage).not.toContain("email_verified");
+    const fields = { principal: "User:erin", why: "token rejected: it lacks the required claim email_verified" };
+    expect(broker.lines).toMatchObject([
+      { message: "audit: login", fields },
+      { message: "authentication failed; closing the connection", fields },
+    ]);
+    expect(JSON.stringify(broker.lines)).not.toContain(token);
+  });
+
+  test("finds one log line about a stored ACL that lacks the listener's prefix", async () => {
+    broker = new TestBroker({
+      logins: { mechanisms: ["OAUTHBEARER"], issuers: [{ ...rules, groupsClaim: ["groups"], prefix: "sso:" }] },
+      authorization: { mode: "Enforce", superUsers: [] },
+    });
+    broker.addTopic({ name: "orders", id: 1 });
+    const resource = { resourceType: "TOPIC", resourceName: "orders", patternType: "LITERAL", host: "*" } as const;
+    for (const operation of ["READ", "WRITE"] as const) {
+      const acls = [{ ...resource, principal: "Group:contractors", operation, permission: "DENY" } as const];
+      broker.apply({ security: { decoyKey: "d", users: [], acls } });
+      await ask((await begin(`n,,\x01auth=Bearer ${tokenOf("ada")}\x01\x01`))[0]);
+    }
+    expect(broker.lines).toMatchObject([{ fields: { why: expect.stringContaining("write Group:sso:contractors") } }]);
+  });
+
+  test("that fails to re-authenticate is logged", async () => {
+    const [client] = await begin(`n,,\x01auth=Bearer ${tokenOf("ada")}\x01\x01`);
+    await broker.clock.advance(1000);
+    await client.request(saslHandshake, 1, { mechanism: "OAUTHBEARER" });
+    await send(client, "n,,\x01auth=Bearer a.b.c\x01\x01");
+    expect(broker.lines).toMatchObject([{ fields: { why: "the token is not a signed JWT" } }]);
+  });
+
   test("has only the groups of its last token after it has re-authenticated", async () => {
     broker = new TestBroker({
       logins: { mechanisms: ["OAUTHBEARER"], issuers: [{ ...rules, groupsClaim: ["groups"] }] },

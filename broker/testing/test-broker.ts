@@ -29,7 +29,7 @@ import { streamPair } from "#ports/testing/stream-pair.ts";
 import { Deadlines } from "../replication/deadlines.ts";
 import type { ConnectionLimits } from "../server/connection-shared.ts";
 import { AccessControl, type AuthorizationRules } from "../security/access-control.ts";
-import { Authentication, type ListenerLogins } from "../security/authentication.ts";
+import { Authentication, namingOf, type ListenerLogins } from "../security/authentication.ts";
 import { KafkaServer } from "../server/kafka-server.ts";
 import type { AskBroker } from "#protocol/question.ts";
 import { FakeReplica } from "./fake-replica.ts";
@@ -178,7 +178,11 @@ export class TestBroker {
           ? null
           : new AccessControl(
               { logger, metrics: this.metrics },
-              { ...options.authorization, security: () => image.security },
+              {
+                ...options.authorization,
+                naming: namingOf([{ mechanisms: [], issuers: [], ...options.logins }]),
+                security: () => image.security,
+              },
             ),
     });
     this.server = new KafkaServer(

@@ -93,7 +93,7 @@ export async function addAcl(user: string, operation: string, options: AclOption
   const row = rowOf(isLiteral ? principalOf(user) : principalIn(user), operation, options);
   if (!isLiteral) expectMatchable(row);
   await withAdmin(options, async (client) => {
-    await storeAcls(client, [row]);
+    for (const problem of await storeAcls(client, [row])) warn(`warning: the ACL was added, but ${problem}`);
     if (isLiteral) return;
     const undo = "acls remove";
     if (!isGroupPrincipal(user)) await warnIfMisspelt(client, { kind: "user", name: userNameOf(user), undo });

@@ -1,4 +1,5 @@
 import { type AclRow, operations, patternTypes, permissions, resourceTypes } from "#contract/acls.ts";
+import { ACL_WARNING } from "#contract/token-naming.ts";
 import { describeAcls } from "#protocol/apis/29-describe-acls.ts";
 import { createAcls } from "#protocol/apis/30-create-acls.ts";
 import { deleteAcls } from "#protocol/apis/31-delete-acls.ts";
@@ -36,8 +37,8 @@ export async function aclsOf(client: AdminClient): Promise<AclRow[]> {
   );
 }
 
-/** An ACL that exists already is not an error. */
-export async function storeAcls(client: AdminClient, rows: readonly AclRow[]): Promise<void> {
+/** An ACL that exists already is not an error. Returns the broker's warnings about ACLs that match no client. */
+export async function storeAcls(client: AdminClient, rows: readonly AclRow[]): Promise<string[]> {
   const creations = rows.map((row) => ({
     resourceType: resourceTypes[row.resourceType],
     resourceName: row.resourceName,
@@ -47,7 +48,11 @@ export async function storeAcls(client: AdminClient, rows: readonly AclRow[]): P
     operation: operations[row.operation],
     permissionType: permissions[row.permission],
   }));
-  await client.request(createAcls, { creations });
+  const { results } = await client.request(createAcls, { creations });
+  const warnings = results.flatMap(({ errorMessage }) =>
+    errorMessage?.startsWith(ACL_WARNING) === true ? [errorMessage.slice(ACL_WARNING.length)] : [],
+  );
+  return [...new Set(warnings)];
 }
 
 /** Deletes exactly this ACL. Returns whether it existed. */

@@ -82,10 +82,12 @@ async function sendToken(login: BearerLogin, step: Step): Promise<void> {
   const pairs = Object.entries(extensions).map(([key, value]) => `${key}=${value}\x01`);
   const challenge = await step(`n,,\x01auth=Bearer ${token}\x01${pairs.join("")}\x01`);
   if (challenge === "") return;
+  // Some brokers log the failure only after this reply (section 3.2.3). Their response is always an error.
+  await step("\x01").catch(() => {});
   const [, status = "no status"] = /"status"\s*:\s*"([^"]{1,100})"/.exec(challenge) ?? [];
   if (login.isAwsIam) throw failed(login, `the broker rejected the token (${status})`);
   const message = `authentication failed (OAUTHBEARER): the broker rejected the token (${status})`;
-  throw rejected(`${message}; check its expiry, issuer and audience`);
+  throw rejected(`${message}; the broker's log has the reason`);
 }
 
 const attributesOf = (message: string): Map<string, string> =>

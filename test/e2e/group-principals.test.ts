@@ -80,6 +80,12 @@ function auditedChanges(): object[] {
   return lines.filter((line) => line.includes("audit: change")).map((line) => JSON.parse(line) as object);
 }
 
+test("acls add warns of a group without the listener's prefix, and still adds the ACL", async () => {
+  const deny = (group: string) => site.told("acls", "add", group, "all", "--topic", "secrets", "--deny");
+  expect(await deny("Group:interns")).toMatchObject({ code: 0, err: expect.stringContaining("Group:sso:interns") });
+  expect(await deny("Group:sso:interns")).toMatchObject({ code: 0, err: "" });
+});
+
 test("a group's ACLs cover every interface, and end with the last token that names the group", async () => {
   let groups = ["payments"];
   const register = (topic: string, broker: number): Promise<number> =>

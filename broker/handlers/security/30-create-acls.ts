@@ -1,6 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { aclKey, type AclRow } from "#contract/acls.ts";
 import type { Outcome } from "#contract/admin-calls.ts";
+import { ACL_WARNING } from "#contract/token-naming.ts";
 import { type CreateAclsRequest, type CreateAclsResponse, createAcls } from "#protocol/apis/30-create-acls.ts";
 import { rowOf, UNKNOWN_ENUM_VALUE } from "../../security/acl-wire.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
@@ -13,6 +14,7 @@ import { withoutAuthorizer } from "./disabled-features.ts";
  * CreateAcls: 1–3, at any broker; the controller decides.
  *
  * Behaviour: one result for each rule. One that is there already is no fault. Answered when this broker heeds them.
+ * The message of a successful result warns of a principal that no client can have.
  * Without authorization SECURITY_DISABLED.
  */
 
@@ -39,7 +41,12 @@ async function create(
   const made = acls.filter((_, at) => response.acls[at]?.errorCode === kafkaErrors.NONE);
   await adopted(broker, () => made.every((row) => broker.access?.rules.has(aclKey(row)) === true));
   const outcomes = [...response.acls];
-  answer(rows.map((row) => (row === null ? UNKNOWN : (outcomes.shift() ?? UNKNOWN))));
+  answer(rows.map((row) => (row === null ? UNKNOWN : withWarning(outcomes.shift() ?? UNKNOWN, row, broker))));
+}
+
+function withWarning(outcome: Outcome, row: AclRow, { access }: BrokerContext): Outcome {
+  const warning = outcome.errorCode === kafkaErrors.NONE ? (access?.warningAbout(row) ?? null) : null;
+  return warning === null ? outcome : { ...outcome, errorMessage: ACL_WARNING + warning };
 }
 
 export const createAclsHandler = handler(createAcls, { served: { min: 1, max: 3 } }, create);

@@ -30,12 +30,7 @@ async function authenticate(
   }
   const answer = await call.session.authenticate(authBytes);
   if (answer === null) return call.close();
-  const { isLast, token, lifetimeMs, ended, ...outcome } = answer;
-  if (ended !== undefined) {
-    const { mechanism: by, principal, refusal } = ended;
-    // The address without the slash that Java writes before it.
-    broker.audit.login({ principal: principal ?? "unknown", host: call.remoteHost.slice(1) }, { by, refusal });
-  }
+  const { isLast, token, lifetimeMs, ...outcome } = answer;
   const response = { ...outcome, authBytes: token, sessionLifetimeMs: lifetimeMs };
   if (!isLast) return call.answer(response);
   await afterPause(broker);

@@ -53,7 +53,7 @@ async function seenAs(
     },
   );
   const rules = { authentication, access: null, mustLogIn: true, certificateOf: clientCertificateOf };
-  const callers = new CallerAuthenticator(rules, context.audit);
+  const callers = new CallerAuthenticator(rules, context.audit, context.logger);
   const asked = httpCertificateRules(listeners);
   const credentials = credentialsOf({ ...processFiles(server), authorities: asked?.authorities ?? "" }, Date.now());
   const startTls = new Handshakes(silent).with(always(credentials), {

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
+import type { Logger } from "#base/logging.ts";
 import type { Operation, ResourceType } from "#contract/acls.ts";
 import { principalOf } from "#contract/users.ts";
 import { type AccessControl, ANONYMOUS, Client } from "../../security/access-control.ts";
@@ -61,10 +62,13 @@ type Identity = Proven | { readonly user: string; readonly isByCertificate: true
 export class CallerAuthenticator {
   readonly #rules: CallerRules;
   readonly #audit: BrokerContext["audit"];
+  readonly #logger: Logger;
   /** The last user of each connection. Further requests of the same user are not audited as logins. */
   readonly #lastUsers = new WeakMap<Socket, string>();
 
-  constructor(rules: CallerRules, audit: BrokerContext["audit"]) {
+  /** @param logger  must limit its rate. */
+  constructor(rules: CallerRules, audit: BrokerContext["audit"], logger: Logger) {
+    this.#logger = logger;
     this.#rules = rules;
     this.#audit = audit;
   }
@@ -93,11 +97,15 @@ export class CallerAuthenticator {
     return "kind" in outcome ? unauthenticated(listeners) : this.#caller(host, outcome);
   }
 
-  /** Writes a login to the audit log. */
+  /** Writes a login to the audit log, and a failure also to the log. */
   #auditLogin(outcome: Identity | Failed, { by, host, socket }: { by: string; host: string; socket: Socket }): void {
     const { user } = outcome;
     const principal = user === undefined ? "unknown" : principalOf(user);
-    if ("kind" in outcome) return this.#audit.login({ principal, host }, { by, refusal: outcome.why });
+    if ("kind" in outcome) {
+      const fields = { remote: socket.remoteAddress, ...(user !== undefined && { principal }), why: outcome.why };
+      this.#logger.warn("HTTP API authentication failed", fields);
+      return this.#audit.login({ principal, host }, { by, refusal: outcome.why });
+    }
     if (this.#lastUsers.get(socket) === outcome.user) return;
     this.#lastUsers.set(socket, outcome.user);
     this.#audit.login({ principal, host }, { by, refusal: null });

@@ -72,12 +72,12 @@ export class HttpApi {
   constructor(parts: ApiParts) {
     const { broker, peers, random } = parts;
     this.#parts = parts;
-    this.#callers = new CallerAuthenticator(parts.callers, broker.audit);
+    this.#logger = new LimitedLogger(parts);
+    this.#callers = new CallerAuthenticator(parts.callers, broker.audit, this.#logger);
     const readers: Readers = new Readers({ broker, peers, metrics: () => metrics });
     const metrics: ApiMetrics = new ApiMetrics(parts.metrics, { readers: () => readers.count });
     const producer = new Producer({ broker, peers });
     const memory = new HttpMemory(broker.memory.http, parts.clock);
-    this.#logger = new LimitedLogger(parts);
     this.#api = { broker, peers, random, logger: this.#logger, producer, readers, memory, metrics };
     this.handle = this.#listenerOf(
       routesOf({ hasRecords: broker.config().httpRecordsEnable, registry: parts.registry }),
@@ -177,16 +177,9 @@ export class HttpApi {
     response.once("close", () => holding.release());
   }
 
-  async #rejectCaller(
-    { headers, socket }: IncomingMessage,
-    response: ServerResponse,
-    refusal: ApiError,
-  ): Promise<void> {
+  async #rejectCaller({ headers }: IncomingMessage, response: ServerResponse, refusal: ApiError): Promise<void> {
     // Browsers first ask without a password.
-    if (refusal.status === 401 && headers.authorization !== undefined) {
-      this.#logger.warn("HTTP API authentication failed", { remote: socket.remoteAddress });
-      await afterPause(this.#api.broker);
-    }
+    if (refusal.status === 401 && headers.authorization !== undefined) await afterPause(this.#api.broker);
     sendApiError(response, refusal);
   }
 

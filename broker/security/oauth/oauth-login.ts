@@ -31,12 +31,12 @@ export class OauthLogin implements Login {
     const outcome = await this.#check(bearer);
     if ("kind" in outcome) return outcome.kind === "failed" ? this.#refuse(outcome) : outcome;
     const name = actsAs.replaceAll("=2C", ",").replaceAll("=3D", "=");
-    if (name !== "" && name !== outcome.user) return this.#refuse(AUTHZID_MISMATCH);
+    if (name !== "" && name !== outcome.user) return this.#refuse({ ...AUTHZID_MISMATCH, user: outcome.user });
     return { kind: "done", token: new Uint8Array(0), proven: outcome };
   }
 
   #refuse(refusal: Failed): LoginStep {
     this.#refusal = refusal;
-    return { kind: "next", token: INVALID_TOKEN };
+    return { kind: "next", token: INVALID_TOKEN, failure: refusal };
   }
 }

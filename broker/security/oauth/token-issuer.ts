@@ -1,7 +1,7 @@
 import type { Clock } from "#base/clock.ts";
+import { type Claims, groupNamesIn, requiredClaimProblem } from "#contract/token-claims.ts";
 import { ADMIN_USER, GROUP_PREFIX, SYSTEM_PREFIX } from "#contract/users.ts";
 import type { Failed, ProvenByToken, Unavailable } from "../login.ts";
-import { type Claims, groupNamesIn, requiredClaimProblem } from "./claims.ts";
 import { IssuerKeys, type IssuerKeysPorts, type KeysAt } from "./issuer-keys.ts";
 import type { Jwt } from "./jwt.ts";
 import { hasKey } from "./key-set.ts";

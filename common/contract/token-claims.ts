@@ -1,4 +1,4 @@
-import { isObject } from "#base/shape.ts";
+import { isObject } from "../base/shape.ts";
 
 /** The payload of a verified token. */
 export type Claims = Readonly<Record<string, unknown>>;
