@@ -1,3 +1,4 @@
+import { superUserWarnings } from "#contract/token-naming.ts";
 import { ADMIN_PRINCIPAL } from "#contract/users.ts";
 import type { ClusterSpec } from "../../operator/resources/cluster.ts";
 import { type SecurityLevel, withSecurityDefaults } from "../../operator/resources/cluster-security.ts";
@@ -134,6 +135,12 @@ export class LocalAccess {
   /** TLS is on only because an earlier start turned it on. */
   get inheritsTls(): boolean {
     return this.#asksForTls === null && this.protocols.tls;
+  }
+
+  /** Valid after `plan`. They also cover the settings that a start without a file keeps. */
+  get warnings(): string[] {
+    const { authorization, oauth } = this.#security ?? {};
+    return superUserWarnings(authorization?.superUsers ?? [], oauth === undefined ? [] : [oauth]);
   }
 
   get mustLogIn(): boolean {

@@ -51,6 +51,7 @@ export function startWarnings(
   if (!access.mustLogIn && cluster?.spec.authorization !== undefined) {
     warnings.push("every client has full access: only the first listener runs locally, and it has no authentication");
   }
+  warnings.push(...access.warnings);
   if (cluster && access.inheritsTls) {
     const remedy = `for plaintext, stop the cluster and remove ${path.join(folder, "tls")}`;
     warnings.push(`spec.listeners[0] has no tls, but the cluster keeps using TLS; ${remedy}`);

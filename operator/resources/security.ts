@@ -35,14 +35,13 @@ export function mechanismsOf(authentication: Authentication): readonly SaslMecha
   return hasTokens ? [...new Set<SaslMechanism>([...mechanisms, "OAUTHBEARER"])] : mechanisms;
 }
 
-/** Whether clients of any listener can have group principals. */
-export const hasGroupsClaim = (spec: WithListeners): boolean => groupPrefixesOf(spec).length > 0;
+/** The `oauth` of each listener that has one. */
+export const issuersOf = ({ listeners = [] }: WithListeners): OauthSpec[] =>
+  listeners.flatMap(({ authentication }) => authentication?.oauth ?? []);
 
 /** The `prefix` of each listener that has `groupsClaim`; "" where it is omitted. */
-export const groupPrefixesOf = ({ listeners = [] }: WithListeners): string[] =>
-  listeners.flatMap(({ authentication: { oauth } = {} }) =>
-    oauth?.groupsClaim === undefined ? [] : [oauth.prefix ?? ""],
-  );
+export const groupPrefixesOf = (spec: WithListeners): string[] =>
+  issuersOf(spec).flatMap(({ groupsClaim, prefix = "" }) => (groupsClaim === undefined ? [] : [prefix]));
 
 /** What a listener demands of its clients, as brokers read it. */
 export interface Logins {

@@ -20,7 +20,7 @@ import type { Action } from "./actions/actions.ts";
 import { ApplyMemory } from "./actions/apply-memory.ts";
 import { AccountKeys } from "./security/account-keys.ts";
 import { ensureAdminUser, type VerifiedPassword } from "./security/admin-user.ts";
-import { GroupAclsNotice } from "./security/group-acls.ts";
+import { GroupAclsNotice, superUsersWarningOf } from "./security/group-acls.ts";
 import { ClusterCertificates } from "./certificates/certificates.ts";
 import { ClientCa } from "./certificates/client-ca.ts";
 import { ReconciledConsole } from "./console/reconciled-console.ts";
@@ -160,6 +160,7 @@ export class ReconciledCluster {
     const { conditionState: storage } = facts.storage;
     this.#answer(cluster, "CannotGrow", storage.reason === "CannotGrow" ? storage.message : null);
     this.#answer(cluster, "IntervalExceedsWindow", intervalWarningOf(cluster.spec.backup));
+    this.#answer(cluster, "SuperUsersMisconfigured", superUsersWarningOf(cluster));
     if (!isPaused(cluster) && control !== null) {
       await this.#recoverIfAsked(observed, control);
       await this.#groupAcls.update(cluster, control);

@@ -90,3 +90,18 @@ test("one Event lists the unmanaged ACLs that groupsClaim activates", async () =
     { message: expect.stringContaining("(1): Group:sso:old: Allow WRITE on topic orders.") },
   ]);
 });
+
+test("Events report a group's ACL that lacks the prefix, and a superuser whose name a token can take", async () => {
+  const world = await start(WITHOUT_GROUPS);
+  const messages = (reason: string): string[] =>
+    world.kubernetes.events.filter((event) => event.reason === reason).map(({ message }) => message);
+  world.control.changeSecurity({ acls: aclsOf(GROUP, "").map((acl) => ({ ...acl, principal: "Group:old" })) });
+  world.edit(WITH_GROUPS);
+  await world.pass(35_000);
+  expect(messages("GroupAclsIneffective")).toEqual([expect.stringContaining("write Group:sso:old")]);
+  expect([...messages("GroupAclsActive"), ...messages("SuperUsersMisconfigured")]).toEqual([]);
+  const oauth = { issuer: "https://login.test", audience: "orders", jwksUrl: "https://login.test/keys" };
+  world.edit({ listeners: [{ port: 9092, authentication: { oauth } }], authorization: { superUsers: ["User:ops"] } });
+  await world.pass(35_000);
+  expect(messages("SuperUsersMisconfigured")).toEqual([expect.stringContaining("(User:ops)")]);
+});
