@@ -54,6 +54,7 @@ beforeEach(() => {
   consoles = new TestConsoles();
   consoles.clock.jump(Date.now() - consoles.clock.now());
   Object.assign(issuer, { isDown: false, issuesRefreshTokens: true, tokenLifetimeSeconds: LIFETIME_MS / 1000 });
+  Object.assign(issuer, { registeredMethod: null, rejectedMethodCount: 0 });
   issuer.accounts.set("alice", {});
   issuer.grants.length = 0;
 });
@@ -124,6 +125,16 @@ describe("a login attempt", () => {
     for (let count = 2; count <= ATTEMPTS_MAX; count++) await oidc.start();
     await expect(oidc.redeem(await responseTo(oldest))).rejects.toThrow("has expired");
     await expect(oidc.redeem(await responseTo(next))).resolves.toBeDefined();
+  });
+
+  test.each([
+    ["post", 0],
+    ["basic", 1],
+  ] as const)("finds the client's registered method %s, and remembers it", async (method, rejections) => {
+    issuer.registeredMethod = method;
+    const client = await loggedIn();
+    expect((await client.login(await attempt(client))).status).toBe(200);
+    expect(issuer.rejectedMethodCount).toBe(rejections);
   });
 
   test("names a wrong client secret, and uses the corrected one without a restart", async () => {

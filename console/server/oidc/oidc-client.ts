@@ -8,6 +8,7 @@ import { digestOf, newSecret } from "../sessions/secrets.ts";
 import { failureReason, issuerProblem } from "./issuer-failure.ts";
 import { issuerFetch } from "./issuer-fetch.ts";
 import { RefreshedToken, type Tokens } from "./refreshed-token.ts";
+import { type MethodPreference, TokenEndpoint } from "./token-endpoint.ts";
 
 export const ATTEMPTS_MAX = 10_000;
 export const ATTEMPT_LIFETIME_MS = 600_000;
@@ -17,7 +18,7 @@ export const DISCOVERY_BACKOFF_MS = 1000;
 const REQUEST_TIMEOUT_SECONDS = 10;
 
 interface Attempt {
-  readonly configuration: openid.Configuration;
+  readonly endpoint: TokenEndpoint;
   readonly checks: openid.AuthorizationCodeGrantChecks;
   readonly endsAtMs: number;
 }
@@ -33,7 +34,8 @@ export class OidcClient {
   readonly #ports: Ports;
   /** By the digest of the browser's secret, oldest first. */
   readonly #attempts = new Map<string, Attempt>();
-  #discovery: { readonly result: Promise<openid.Configuration>; readonly endsAtMs: number } | null = null;
+  readonly #preference: MethodPreference = { method: "client_secret_post" };
+  #discovery: { readonly result: Promise<TokenEndpoint>; readonly endsAtMs: number } | null = null;
 
   constructor(options: OidcOptions, ports: Ports) {
     this.options = options;
@@ -42,9 +44,9 @@ export class OidcClient {
 
   /** @throws ProblemError */
   async start(): Promise<OidcAttempt> {
-    const configuration = await this.#configuration();
+    const endpoint = await this.#endpoint();
     const checks = { pkceCodeVerifier: newSecret(), expectedState: newSecret(), expectedNonce: newSecret() };
-    const url = openid.buildAuthorizationUrl(configuration, {
+    const url = openid.buildAuthorizationUrl(endpoint.configuration, {
       ...this.options.parameters,
       redirect_uri: this.options.url + CALLBACK_PATH,
       scope: [...new Set(["openid", ...this.options.scopes])].join(" "),
@@ -59,7 +61,7 @@ export class OidcClient {
       this.#attempts.delete(key);
     }
     const secret = newSecret();
-    this.#attempts.set(digestOf(secret), { configuration, checks, endsAtMs: nowMs + ATTEMPT_LIFETIME_MS });
+    this.#attempts.set(digestOf(secret), { endpoint, checks, endsAtMs: nowMs + ATTEMPT_LIFETIME_MS });
     return { url: url.href, secret };
   }
 
@@ -74,12 +76,12 @@ export class OidcClient {
       const message = "this login has expired, or was not started in this tab; log in again";
       throw new ProblemError({ kind: "denied", message });
     }
-    const { configuration, checks } = attempt;
-    const response = await openid
-      .authorizationCodeGrant(configuration, callback, checks)
+    const { endpoint, checks } = attempt;
+    const response = await endpoint
+      .request((configuration) => openid.authorizationCodeGrant(configuration, callback, checks))
       .catch((error: unknown) => this.#fail(error));
     const refresh = async (refreshToken: string): Promise<Tokens> =>
-      this.#tokensIn(await openid.refreshTokenGrant(configuration, refreshToken));
+      this.#tokensIn(await endpoint.request((configuration) => openid.refreshTokenGrant(configuration, refreshToken)));
     return new RefreshedToken(this.#tokensIn(response), { ...this.#ports, refresh });
   }
 
@@ -89,10 +91,10 @@ export class OidcClient {
   }
 
   /** Fetched on demand, so that the console starts and accepts passwords while the issuer is down. */
-  #configuration(): Promise<openid.Configuration> {
+  #endpoint(): Promise<TokenEndpoint> {
     const nowMs = this.#ports.clock.monotonic();
     if (this.#discovery !== null && this.#discovery.endsAtMs > nowMs) return this.#discovery.result;
-    const result: Promise<openid.Configuration> = this.#discover().catch((error: unknown) => {
+    const result: Promise<TokenEndpoint> = this.#discover().catch((error: unknown) => {
       this.#discovery = { result, endsAtMs: this.#ports.clock.monotonic() + DISCOVERY_BACKOFF_MS };
       return this.#fail(error);
     });
@@ -100,22 +102,15 @@ export class OidcClient {
     return result;
   }
 
-  async #discover(): Promise<openid.Configuration> {
-    const { issuer, clientId, clientSecret } = this.options;
-    const authenticate: openid.ClientAuth = (server, ...request) => {
-      const secret = clientSecret();
-      if (secret === null) return openid.None()(server, ...request);
-      // The body is preferred, because issuers disagree on how Basic credentials are encoded.
-      const acceptsBody = server.token_endpoint_auth_methods_supported?.includes("client_secret_post") === true;
-      return (acceptsBody ? openid.ClientSecretPost(secret) : openid.ClientSecretBasic(secret))(server, ...request);
-    };
-    const configuration = await openid.discovery(new URL(issuer), clientId, undefined, authenticate, {
+  async #discover(): Promise<TokenEndpoint> {
+    const { issuer, clientId } = this.options;
+    const configuration = await openid.discovery(new URL(issuer), clientId, undefined, undefined, {
       [openid.customFetch]: issuerFetch(this.options),
       timeout: REQUEST_TIMEOUT_SECONDS,
     });
     // Throws unless the issuer has an authorization endpoint with HTTPS.
     openid.buildAuthorizationUrl(configuration, {});
-    return configuration;
+    return new TokenEndpoint(configuration, this.options, this.#preference);
   }
 
   #fail(error: unknown): never {

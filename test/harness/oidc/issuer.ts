@@ -33,6 +33,9 @@ export class TestIssuer {
   issuesRefreshTokens = true;
   /** Responds to every request with HTTP 503. */
   isDown = false;
+  /** If set, the token endpoint rejects the client's other method, although the metadata lists both. */
+  registeredMethod: "basic" | "post" | null = null;
+  rejectedMethodCount = 0;
   /** The tokens' `iss`. To a browser, `localhost` is another site than 127.0.0.1. */
   readonly url: string;
   readonly tokenUrl: string;
@@ -62,7 +65,11 @@ export class TestIssuer {
     const handle = this.#provider.callback();
     server.on("request", (request, response) => {
       if (this.isDown) response.writeHead(503).end();
-      else if (request.url?.startsWith("/interaction/")) this.#logIn(request, response).catch(() => response.destroy());
+      else if (this.#usesOtherMethod(request)) {
+        this.rejectedMethodCount++;
+        response.writeHead(401, { "content-type": "application/json" }).end('{"error":"invalid_client"}');
+      } else if (request.url?.startsWith("/interaction/"))
+        this.#logIn(request, response).catch(() => response.destroy());
       else void handle(request, response);
     });
   }
@@ -76,6 +83,11 @@ export class TestIssuer {
     const closed = once(this.#server.close(), "close");
     this.#server.closeAllConnections();
     await closed;
+  }
+
+  #usesOtherMethod({ url, headers }: IncomingMessage): boolean {
+    const method = headers.authorization === undefined ? "post" : "basic";
+    return url === "/token" && (this.registeredMethod ?? method) !== method;
   }
 
   #configuration({ redirectUris = ["http://127.0.0.1/"] }: IssuerOptions): Configuration {
