@@ -50,6 +50,7 @@ export interface ConsoleSettings {
     readonly usernameClaim: string;
     /** Brokers prepend it to the user names of the OAuth issuer. */
     readonly usernamePrefix?: string;
+    readonly groupsClaim?: readonly string[];
     readonly oidc?: OidcSettings;
     /** SAMPLER_USER authenticates with `passwordMechanism`. */
     readonly hasSampler: boolean;
@@ -87,6 +88,7 @@ const isSettings = object({
       acceptsToken: flag,
       usernameClaim: text,
       usernamePrefix: optional(text),
+      groupsClaim: optional(list(text)),
       oidc: optional(isOidc),
       hasSampler: flag,
     }),

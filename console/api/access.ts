@@ -21,7 +21,8 @@ export interface AccessApi {
     output: { generated: string | null };
   };
   "access.deleteUser": { input: { user: string }; output: null };
-  "access.addAcls": { input: { acls: readonly AclRow[] }; output: null };
+  /** Each warning says why an added ACL matches no client. */
+  "access.addAcls": { input: { acls: readonly AclRow[] }; output: { warnings: readonly string[] } };
   "access.removeAcl": { input: { acl: AclRow }; output: null };
   /** A null value removes that quota. Quotas that are not named stay. */
   "access.changeQuotas": { input: Pick<QuotaChange, "entity" | "values">; output: null };

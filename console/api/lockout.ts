@@ -8,7 +8,7 @@ const isOnCluster = ({ resourceType, resourceName, patternType }: AclRow): boole
     ? CLUSTER_NAME.startsWith(resourceName)
     : [CLUSTER_NAME, EVERY_NAME].includes(resourceName));
 
-/** Only brokers know the viewer's groups, so any group may be one of them. The admin user has no token. */
+/** The console may not know the viewer's groups, so any group may be one of them. The admin user has no token. */
 const mayBeOwnGroup = (acl: AclRow, principal: string): boolean =>
   isGroupPrincipal(acl.principal) && principal !== ADMIN_PRINCIPAL;
 

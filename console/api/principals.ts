@@ -25,8 +25,9 @@ export const principalLabel = (principal: string): string =>
 export const userOf = (principal: string): string | null =>
   principal.startsWith("User:") ? userNameOf(principal) : null;
 
-export const aclAppliesTo = (principal: string, acl: AclRow): boolean =>
-  acl.principal === principal || acl.principal === EVERY_USER;
+/** @param groups  those of `principal`, as far as they are known. */
+export const aclAppliesTo = (principal: string, acl: AclRow, groups: readonly string[] = []): boolean =>
+  acl.principal === principal || acl.principal === EVERY_USER || groups.includes(acl.principal);
 
 /** The user's own quotas, and the defaults for all users. */
 export const quotaAppliesTo = (principal: string, { user }: QuotaEntity): boolean =>

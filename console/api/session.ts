@@ -4,6 +4,8 @@ export interface SessionInfo {
   readonly clusterName: string;
   /** The Kafka principal whose ACLs apply, such as `User:alice`. */
   readonly principal: string;
+  /** The group principals in the token, such as `Group:payments`. Empty if the console does not know `groupsClaim`. */
+  readonly groups: readonly string[];
   /** The addresses that applications connect to. */
   readonly bootstrap: string;
   /** The options with which a `tidemark` command selects this cluster. */

@@ -10,8 +10,10 @@ const RESOURCES: Readonly<Record<string, NeededAcl["resource"]>> = {
   TRANSACTIONAL_ID_AUTHORIZATION_FAILED: "transactional-id",
 };
 
-export const denied = ({ principal, console }: Viewer, acl: NeededAcl): ProblemError =>
-  new ProblemError(missingAcl(acl, { principal, commandOptions: console.options.commandOptions }));
+export const denied = ({ principal, groups, console }: Viewer, acl: NeededAcl): ProblemError =>
+  new ProblemError(
+    missingAcl(acl, { principal, groups: groups?.() ?? [], commandOptions: console.options.commandOptions }),
+  );
 
 /**
  * Runs Kafka requests that need `acls`, and names the missing ACL if a broker denies one. Kafka's error names only the

@@ -28,6 +28,8 @@ export type Authentication =
       readonly usernameClaim?: string;
       /** Brokers prepend it to the user names of the OAuth issuer. */
       readonly usernamePrefix?: string;
+      /** The path to the groups in a token, as brokers are configured. */
+      readonly groupsClaim?: readonly string[];
       readonly oidc?: OidcOptions;
     }
   /** Everybody gets a session with the credentials of `access`. */

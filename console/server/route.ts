@@ -23,6 +23,8 @@ export interface ConsoleScope extends Scope {
 export interface Viewer extends Scope {
   readonly console: ConsoleScope;
   readonly principal: string;
+  /** The group principals of the current token; undefined for other credentials. */
+  readonly groups?: (() => readonly string[]) | undefined;
   /** For further Kafka clients of this principal. Their owner closes them, but not the access. */
   readonly access: BrokerAccess;
   readonly admin: AdminClient;

@@ -97,13 +97,14 @@ export function consoleListenerOf(cluster: ClusterResource): string | null {
 }
 
 function loginOf(cluster: ClusterResource, listener: Listener, { oidc }: ConsoleSpec): ConsoleSettings["login"] {
-  const usernamePrefix = listener.authentication?.oauth?.prefix;
+  const { prefix: usernamePrefix, groupsClaim } = listener.authentication?.oauth ?? {};
   const passwordMechanism = passwordMechanismOf(listener);
   return {
     passwordMechanism,
     acceptsToken: saslOf(listener).includes("OAUTHBEARER"),
     usernameClaim: listener.authentication?.oauth?.usernameClaim ?? "sub",
     ...(usernamePrefix === undefined ? {} : { usernamePrefix }),
+    ...(groupsClaim && { groupsClaim }),
     ...(oidc && { oidc: oidcSettingsOf(oidc, listener) }),
     hasSampler: passwordMechanism !== null && canLimitSampler(cluster),
   };

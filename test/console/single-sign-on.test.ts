@@ -32,7 +32,14 @@ beforeAll(async () => {
   const passwordMechanism = site.credentials("admin").mechanism;
   ({ url } = await site.loginConsole({
     basePath: "/kafka/",
-    authentication: { kind: "credentials", passwordMechanism, acceptsToken: true, usernamePrefix: "sso:", oidc },
+    authentication: {
+      kind: "credentials",
+      passwordMechanism,
+      acceptsToken: true,
+      usernamePrefix: "sso:",
+      groupsClaim: ["groups"],
+      oidc,
+    },
   }));
   // The port is known only now.
   oidc.url = url;
@@ -80,8 +87,34 @@ test("a live search outlasts its token, and ends when the person is removed from
   await expectText(page, "second order");
   issuer.accounts.set("alice", { groups: ["staff"] });
   await expectText(page, "User:sso:alice is not authorized");
+  await expectText(page, "tidemark acls add Group:sso:staff read");
   expect(await page.getByText("second order").count()).toBe(0);
   expect(requests.filter((request) => /records\.tail|session\.login/.test(request))).toEqual([]);
+});
+
+test("a person sees their groups apart from users, and is warned of an ACL without the prefix", async () => {
+  const cluster = {
+    resourceType: "CLUSTER",
+    resourceName: "kafka-cluster",
+    patternType: "LITERAL",
+    host: "*",
+  } as const;
+  await storeAcls(site.admin, [{ ...cluster, principal: "Group:sso:admins", operation: "ALL", permission: "ALLOW" }]);
+  issuer.accounts.set("alice", { groups: ["admins", "readers"] });
+  const page = await logIn("alice", "access");
+  await expectText(page, "Member of 2 groups");
+  const groups = page.getByRole("table", { name: "All OAuth groups" });
+  for (const name of ["sso:readers", "sso:payments"]) await groups.getByRole("link", { name }).waitFor();
+  expect(await groups.getByText("Your group").count()).toBe(2);
+  expect(await page.getByRole("table", { name: "All users" }).innerText()).not.toContain("sso:");
+  await inspect(page, "access-groups");
+  await click(page, "Add ACL");
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel(/^User/).fill("Group:contractors");
+  await dialog.getByLabel(/^Name/).fill("orders");
+  await dialog.getByLabel("Read", { exact: true }).check();
+  await click(page, "Add");
+  await expectText(page, "write Group:sso:contractors");
 });
 
 test("a token with 1,000 groups logs in, also when it is pasted, and a larger one says what to change", async () => {
@@ -93,10 +126,9 @@ test("a token with 1,000 groups logs in, also when it is pasted, and a larger on
   await expectText(await logIn("alice"), "include fewer groups");
 });
 
-test("a rejected token shows its issuer and audience beside the expected ones", async () => {
+test("a rejected token shows its audience beside the expected one", async () => {
   issuer.audience = "account";
   const page = await logIn("alice");
-  await expectText(page, `issuer is "${issuer.url}" (expected "${issuer.url}")`);
   await expectText(page, 'audience is "account" (expected "kafka")');
   expect(page.url()).toBe(url);
 });

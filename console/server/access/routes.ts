@@ -73,10 +73,9 @@ export const accessRoutes: readonly Route[] = [
   change(
     "access.addAcls",
     object({ acls: listUpTo(Object.keys(operations).length, acl) }),
-    async ({ acls }, { viewer }) => {
-      await onCluster(viewer, "ALTER", () => storeAcls(viewer.admin, acls));
-      return null;
-    },
+    async ({ acls }, { viewer }) => ({
+      warnings: await onCluster(viewer, "ALTER", () => storeAcls(viewer.admin, acls)),
+    }),
   ),
 
   change("access.removeAcl", object({ acl }), async ({ acl: row }, { viewer }) => {

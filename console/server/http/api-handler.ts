@@ -86,9 +86,18 @@ export class ApiHandler {
 
   #infoOf({ viewer }: Session): SessionInfo {
     const { clusterName, access, commandOptions, isReadOnly, registry, version } = this.#options;
-    const { principal } = viewer;
+    const [{ principal }, groups] = [viewer, viewer.groups?.() ?? []];
     const bootstrap = access.brokers.join(",");
-    return { clusterName, principal, bootstrap, commandOptions, isReadOnly, hasRegistry: registry !== null, version };
+    return {
+      clusterName,
+      principal,
+      groups,
+      bootstrap,
+      commandOptions,
+      isReadOnly,
+      hasRegistry: registry !== null,
+      version,
+    };
   }
 
   #describe(request: IncomingMessage): OutputOf<"session.describe"> {

@@ -1,7 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import { subjectOf } from "#adapters/tls/distinguished-name.ts";
 import { isObject, parseJson } from "#base/shape.ts";
-import { principalOf, SYSTEM_PREFIX } from "#contract/users.ts";
+import { groupNamesIn } from "#contract/token-claims.ts";
+import { GROUP_PREFIX, principalOf, SYSTEM_PREFIX } from "#contract/users.ts";
 import type { ClientSecurity } from "../../../client/security.ts";
 
 export interface RenewalListener {
@@ -16,10 +17,11 @@ export interface Renewal {
   stop(): void;
 }
 
-/** How brokers derive a user name from a token. */
+/** How brokers derive a user name and groups from a token. */
 export interface TokenNaming {
   readonly usernameClaim?: string;
   readonly usernamePrefix?: string;
+  readonly groupsClaim?: readonly string[];
 }
 
 /** The Kafka credentials of a session. */
@@ -27,6 +29,8 @@ export interface Identity {
   /** Equal for equal credentials, and reveals nothing about them. */
   readonly key: string;
   readonly principal: string;
+  /** The group principals of the current token. */
+  readonly groups?: () => readonly string[];
   readonly security: ClientSecurity;
   /** Milliseconds since the epoch; null if the credentials do not say. */
   readonly expiresAtMs: number | null;
@@ -43,6 +47,12 @@ export function claimsOf(token: string): Readonly<Record<string, unknown>> {
 export function expiryOf(token: string): number | null {
   const { exp } = claimsOf(token);
   return typeof exp === "number" ? exp * 1000 : null;
+}
+
+/** The group principals that brokers derive from a token. The result is only displayed. */
+export function groupsOf(token: string, { groupsClaim, usernamePrefix = "" }: TokenNaming): string[] {
+  const membership = groupsClaim === undefined ? { names: [] } : groupNamesIn(claimsOf(token), groupsClaim);
+  return "names" in membership ? membership.names.map((name) => GROUP_PREFIX + usernamePrefix + name) : [];
 }
 
 /**

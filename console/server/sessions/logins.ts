@@ -9,7 +9,7 @@ import { anyOf, textUpTo } from "../input-checks.ts";
 import type { OidcClient } from "../oidc/oidc-client.ts";
 import type { ConsoleOptions } from "../options.ts";
 import type { AddressTokens } from "./address-tokens.ts";
-import { expiryOf, type Identity, principalFor, type TokenNaming } from "./identity.ts";
+import { expiryOf, groupsOf, type Identity, principalFor, type TokenNaming } from "./identity.ts";
 import { type LoginSource, LoginLimits } from "./login-limits.ts";
 import { digestOf, newSecret } from "./secrets.ts";
 import { rejectionOf, tokenProblem } from "./token-problems.ts";
@@ -19,7 +19,7 @@ const CLIENT_ID = "tidemark-console";
 const LOGIN_TIMEOUT_MS = 10_000;
 
 const WRONG_PASSWORD = "the user name or the password is wrong";
-const WRONG_TOKEN = "the broker rejected the token; check its expiry, issuer and audience";
+const WRONG_TOKEN = "the broker rejected the token; it may have expired, and the broker's log has the reason";
 const WRONG_KIND = "the console does not accept this kind of login; reload the page";
 const OPAQUE_TOKEN =
   "the issuer's access token is not a JWT; set spec.console.oidc.token to Id, or request a scope of your own API";
@@ -123,7 +123,8 @@ export class Logins {
     const sasl = { mechanism: "OAUTHBEARER", token: async () => token, extensions: {} } as const;
     const security = await this.#authenticate(sasl, source, WRONG_TOKEN);
     const principal = await principalFor(security, naming);
-    return { key: this.#keyOf(token), principal, security, expiresAtMs: expiryOf(token) };
+    const groups = (): string[] => groupsOf(token, naming);
+    return { key: this.#keyOf(token), principal, groups, security, expiresAtMs: expiryOf(token) };
   }
 
   async #verifyOidc(response: OidcResponse, source: LoginSource, naming: TokenNaming): Promise<Identity> {
@@ -141,8 +142,10 @@ export class Logins {
     const sasl = { mechanism: "OAUTHBEARER", token: async () => token.current, extensions: {} } as const;
     const rejection = rejectionOf(token.current, oidc.options, naming.usernameClaim);
     const security = await this.#authenticate(sasl, source, rejection);
+    const principal = await principalFor(security, naming);
+    const groups = (): string[] => groupsOf(token.current, naming);
     // The connections outlive each token, and no other session shares them.
-    return { key: newSecret(), principal: await principalFor(security, naming), security, expiresAtMs, renewal: token };
+    return { key: newSecret(), principal, groups, security, expiresAtMs, renewal: token };
   }
 
   /**

@@ -16,15 +16,17 @@ const REQUESTS_MAX = { call: 64, stream: 16 };
 class SharedViewer extends ClosableScope implements Viewer {
   readonly console: ConsoleScope;
   readonly principal: string;
+  readonly groups: Identity["groups"];
   readonly access: BrokerAccess;
   readonly admin: AdminClient;
   sessions = 0;
 
-  constructor(scope: ConsoleScope, { principal, security }: Identity) {
+  constructor(scope: ConsoleScope, { principal, groups, security }: Identity) {
     super(scope.options.logger);
     const { brokers, name, dial } = scope.options.access;
     this.console = scope;
     this.principal = principal;
+    this.groups = groups;
     this.access = { brokers, name, dial, security, close() {} };
     this.admin = new AdminClient(this.access);
   }

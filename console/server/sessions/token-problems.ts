@@ -13,18 +13,19 @@ export function tokenProblem(token: string): string | null {
   return /^[\w.~+/-]+=*$/.test(token) ? null : "the token is malformed; paste it without quotes or line breaks";
 }
 
-/** Explains why a broker has rejected a token of the issuer. Brokers tell their clients no reason. */
+/** Explains why a broker has rejected a token of the issuer. Other reasons are only in the broker's log. */
 export function rejectionOf(token: string, { issuer, audience }: OidcSettings, usernameClaim = "sub"): string {
   const claims = claimsOf(token);
   const shown = (claim: string): string => JSON.stringify(claims[claim]) ?? "missing";
-  const comparison =
-    `the broker rejected the token: its issuer is ${shown("iss")} (expected "${issuer}"), ` +
-    `and its audience is ${shown("aud")} (expected "${audience}")`;
-  if (claims["iss"] !== issuer || ![claims["aud"]].flat().includes(audience)) {
-    return `${comparison}; correct the listener's oauth, spec.console.oidc.scopes, or the client at the issuer`;
+  const rejected = "the broker rejected the token";
+  const remedy = "correct the listener's oauth, spec.console.oidc.scopes, or the client at the issuer";
+  if (claims["iss"] !== issuer) return `${rejected}: its issuer is ${shown("iss")} (expected "${issuer}"); ${remedy}`;
+  if (![claims["aud"]].flat().includes(audience)) {
+    return `${rejected}: its audience is ${shown("aud")} (expected "${audience}"); ${remedy}`;
   }
   if (typeof claims[usernameClaim] !== "string") {
-    return `${comparison}; it lacks the claim ${usernameClaim}, so check usernameClaim and spec.console.oidc.scopes`;
+    return `${rejected}: it lacks the claim ${usernameClaim}; check usernameClaim and spec.console.oidc.scopes`;
   }
-  return `${comparison}; check the listener's requiredClaims and groupsClaim, or see the reason in the broker's log`;
+  const example = "such as one of the listener's requiredClaims";
+  return `${rejected}; ask an administrator: the broker's log names the check that failed, ${example}`;
 }

@@ -26,6 +26,7 @@ export const paths = {
   brokers: at("brokers"),
   broker: (id: number): string => at("brokers", String(id)),
   access: at("access"),
+  principal: (user: string): string => `${at("access")}?${new URLSearchParams({ user })}`,
 } as const;
 
 /** The decoded segments of a path below the base path; null if one is malformed. */

@@ -75,12 +75,22 @@ function takeToken(): Credentials | null {
   return { kind: "address", token };
 }
 
+/** A refreshed token may have other groups. */
+async function refreshGroups(): Promise<void> {
+  const { session: latest } = await call("session.describe", {});
+  const shown = session.peek();
+  if (latest === null || shown?.principal !== latest.principal) return;
+  if (JSON.stringify(latest.groups) !== JSON.stringify(shown.groups)) session.value = latest;
+}
+
 function reportActivity(): void {
   let reportedAtMs = Date.now();
   const touch = (): void => {
     if (session.peek() === null || Date.now() - reportedAtMs < TOUCH_INTERVAL_MS) return;
     reportedAtMs = Date.now();
     call("session.touch", {}).catch(() => {});
+    const method = loginMethod.peek();
+    if (method?.kind === "credentials" && method.oidcUrl !== undefined) refreshGroups().catch(() => {});
   };
   for (const type of ["pointerdown", "pointermove", "keydown", "wheel"])
     addEventListener(type, touch, { passive: true });

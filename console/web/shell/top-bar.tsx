@@ -1,8 +1,10 @@
 import { Clock, LogOut, Menu, Monitor, Moon, Search, Sun } from "lucide-preact";
 import type { VNode } from "preact";
+import { counted } from "../../api/format.ts";
 import { cluster, connection } from "../lib/cluster.ts";
+import { paths } from "../lib/paths.ts";
 import { theme, usesUtc } from "../lib/preferences.ts";
-import { currentSession } from "../lib/session.ts";
+import { currentSession, session } from "../lib/session.ts";
 import { zoneName } from "../lib/time.ts";
 import { Button } from "../ui/button.tsx";
 import { Badge, Name } from "../ui/values.tsx";
@@ -18,11 +20,17 @@ const THEMES = {
 export function UserMenu(): VNode {
   const { icon, next } = THEMES[theme.value];
   const zone = zoneName();
+  const { principal, groups } = session.value ?? currentSession();
   return (
     <div class="user-menu">
       <div class="principal">
-        <Name text={currentSession().principal} />
+        <Name text={principal} />
       </div>
+      {groups.length > 0 && (
+        <div class="principal">
+          <Name text={`Member of ${counted(groups.length, "group")}`} href={paths.principal(principal)} />
+        </div>
+      )}
       <div class="row">
         <Button
           kind="quiet"

@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 import { EVERY_USER } from "#contract/acls.ts";
+import { isGroupPrincipal } from "#contract/users.ts";
 import { isSuperuser } from "../../../api/lockout.ts";
 import { type PrincipalRow, principalLabel, principalRows } from "../../../api/principals.ts";
 import { cluster } from "../../lib/cluster.ts";
@@ -12,13 +13,14 @@ import { useCall } from "../../lib/use-call.ts";
 import { FilterInput } from "../../ui/fields.tsx";
 import { Page } from "../../ui/page.tsx";
 import { AclsSection } from "./acls-section.tsx";
+import { GroupsSection } from "./groups-section.tsx";
 import { ViewerBadge } from "./parts.tsx";
 import { QuotasSection } from "./quotas-section.tsx";
 import { UsersSection } from "./users-section.tsx";
 
 const REFRESH_MS = 5000;
 
-/** Users, ACLs and quotas: all of them, or with `?user=PRINCIPAL` those that apply to one principal. */
+/** Users, groups, ACLs and quotas: all of them, or with `?user=PRINCIPAL` those that apply to one principal. */
 export function AccessPage(): VNode {
   const users = useCall("access.users", {}, { refreshMs: REFRESH_MS });
   const acls = useCall("access.acls", {}, { refreshMs: REFRESH_MS });
@@ -38,6 +40,8 @@ export function AccessPage(): VNode {
   const badge = (
     <ViewerBadge isSuperuser={all !== null && isSuperuser(operations ?? [], { acls: all, principal: viewer })} />
   );
+  const isGroup = principal !== null && isGroupPrincipal(principal);
+  const groups = all && principals.filter((row) => isGroupPrincipal(row.principal));
   const heading =
     principal === null
       ? { title: "Access" }
@@ -47,17 +51,18 @@ export function AccessPage(): VNode {
       <div class="row">
         <FilterInput label="Filter by user or resource" value={query} onChange={(q) => setParameters({ q })} />
       </div>
-      {principal !== EVERY_USER && (
+      {principal !== EVERY_USER && !isGroup && (
         <UsersSection
           badge={badge}
           users={users}
-          principals={principals}
+          principals={principals.filter((row) => !isGroupPrincipal(row.principal))}
           selection={selection}
           blocked={alterBlocked}
         />
       )}
+      <GroupsSection groups={groups} selection={selection} />
       <AclsSection acls={acls} selection={selection} blocked={alterBlocked} />
-      <QuotasSection quotas={quotas} selection={selection} blocked={quotasBlocked} />
+      {!isGroup && <QuotasSection quotas={quotas} selection={selection} blocked={quotasBlocked} />}
     </Page>
   );
 }

@@ -19,7 +19,7 @@ import { call } from "../../lib/server.ts";
 import { currentSession } from "../../lib/session.ts";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { Checkbox, SelectField, TextField } from "../../ui/fields.tsx";
-import { showDone } from "../../ui/toast-store.ts";
+import { showDone, showProblem } from "../../ui/toast-store.ts";
 import { aclText, asLabel } from "./acl-text.ts";
 import { useLockoutConsent, useNameConsent } from "./parts.tsx";
 
@@ -132,10 +132,12 @@ export function AddAclDialog({ acls, onChanged, onClose, ...props }: AclDialogPr
   const access = { acls, principal: session.principal };
   const lockout = useLockoutConsent(additionLocksOut(added, access) ? lockoutText(shared.principal) : null);
   const add = async (): Promise<void> => {
-    await call("access.addAcls", { acls: added });
+    const { warnings } = await call("access.addAcls", { acls: added });
     onChanged();
     onClose();
-    showDone(`Added ${counted(added.length, "ACL")}`);
+    const done = `Added ${counted(added.length, "ACL")}`;
+    if (warnings.length === 0) showDone(done);
+    else showProblem({ kind: "invalid", message: `${done}, but ${warnings.join("; ")}` });
     await refreshCluster();
   };
   return (

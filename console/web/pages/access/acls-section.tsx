@@ -4,8 +4,10 @@ import { useState } from "preact/hooks";
 import { printable } from "#base/printable.ts";
 import { aclKey, type AclRow, EVERY_HOST, EVERY_NAME } from "#contract/acls.ts";
 import { userNameOf } from "#contract/matchable.ts";
+import { isGroupPrincipal } from "#contract/users.ts";
 import type { OutputOf } from "../../../api/api.ts";
 import { aclAppliesTo, principalLabel } from "../../../api/principals.ts";
+import { currentSession } from "../../lib/session.ts";
 import type { Loadable } from "../../lib/use-call.ts";
 import { Button } from "../../ui/button.tsx";
 import { type Column, DataTable } from "../../ui/data-table.tsx";
@@ -28,7 +30,7 @@ function ResourceName({ acl }: { acl: AclRow }): VNode {
 
 const COLUMNS: readonly Column<AclRow>[] = [
   {
-    label: "User",
+    label: "User or group",
     sortBy: ({ principal }) => principalLabel(principal),
     cell: ({ principal }) => <PrincipalLink principal={principal} />,
   },
@@ -50,11 +52,14 @@ const COLUMNS: readonly Column<AclRow>[] = [
 
 function AclTable(props: SectionProps & { acls: readonly AclRow[]; onRemove: (acl: AclRow) => void }): VNode {
   const { principal, matches, isFiltered } = props.selection;
+  const viewer = currentSession();
+  const groups = principal === viewer.principal ? viewer.groups : [];
   const rows = props.acls.filter(
-    (acl) => (principal === null || aclAppliesTo(principal, acl)) && matches(aclText(acl)),
+    (acl) => (principal === null || aclAppliesTo(principal, acl, groups)) && matches(aclText(acl)),
   );
   if (rows.length === 0) {
-    const text = principal === null ? "No ACLs yet." : "No ACL applies to this user.";
+    const text =
+      principal === null ? "No ACLs yet." : `No ACL applies to this ${isGroupPrincipal(principal) ? "group" : "user"}.`;
     return <NoRows isFiltered={isFiltered}>{`${text} Superusers need none.`}</NoRows>;
   }
   const actions: Column<AclRow> = {
@@ -79,7 +84,7 @@ function AclTable(props: SectionProps & { acls: readonly AclRow[]; onRemove: (ac
       columns={[...COLUMNS, actions]}
       rows={rows}
       keyOf={aclKey}
-      initialSort={{ label: "User", isDescending: false }}
+      initialSort={{ label: "User or group", isDescending: false }}
     />
   );
 }

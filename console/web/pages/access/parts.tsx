@@ -21,8 +21,8 @@ export interface SectionProps {
   readonly blocked: Problem | null;
 }
 
-export const PrincipalLink = ({ principal }: { principal: string }): VNode => (
-  <Name text={principalLabel(principal)} href={`${paths.access}?${new URLSearchParams({ user: principal })}`} />
+export const PrincipalLink = ({ principal, label }: { principal: string; label?: string }): VNode => (
+  <Name text={label ?? principalLabel(principal)} href={paths.principal(principal)} />
 );
 
 /** Marks the viewer. A superuser has no ACLs, which would otherwise look like having no permissions. */
