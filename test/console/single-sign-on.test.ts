@@ -110,8 +110,8 @@ test("a person sees their groups apart from users, and is warned of an ACL witho
   await inspect(page, "access-groups");
   await click(page, "Add ACL");
   const dialog = page.getByRole("dialog");
-  await dialog.getByLabel(/^User/).fill("Group:contractors");
-  await dialog.getByLabel(/^Name/).fill("orders");
+  await dialog.getByLabel("User", { exact: true }).fill("Group:contractors");
+  await dialog.getByLabel("Name", { exact: true }).fill("orders");
   await dialog.getByLabel("Read", { exact: true }).check();
   await click(page, "Add");
   await expectText(page, "write Group:sso:contractors");
