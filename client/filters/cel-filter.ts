@@ -2,6 +2,7 @@ import { celType, isCelError, parse, plan } from "@bufbuild/cel";
 import { TidemarkError } from "#base/errors.ts";
 import { isObject } from "#base/shape.ts";
 import { celEnvironment } from "./cel-environment.ts";
+import { CONDITION_ADVICE, explainedError } from "./cel-errors.ts";
 import { VARIABLES } from "./cel-variables.ts";
 import type { Filter } from "./filter.ts";
 
@@ -65,8 +66,8 @@ export function celFilter(source: string): Filter {
       const result = evaluate(bindings);
       for (const [name] of used) bindings[name] = null;
       if (typeof result === "boolean") return result;
-      if (isCelError(result)) return result.message.slice(0, ERROR_LENGTH_MAX);
-      return `the result must be true or false, but has the type ${celType(result).name}`;
+      if (isCelError(result)) return explainedError(result.message.slice(0, ERROR_LENGTH_MAX));
+      return `the result must be true or false, but has the type ${celType(result).name}; ${CONDITION_ADVICE}`;
     },
   };
 }

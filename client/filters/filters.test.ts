@@ -88,9 +88,39 @@ describe("a CEL filter", () => {
 
   test("says why it has no result for a record", () => {
     expect(verdict("value.statsu == 1", '{"status":1}')).toBe("field not found: statsu");
-    expect(verdict("value.a", '{"a":1}')).toBe("the result must be true or false, but has the type int");
+    expect(verdict("value.a", '{"a":1}')).toMatch("the result must be true or false, but has the type int; ");
     expect(verdict("value.a == 1", `{"a":1,"b":"${"x".repeat(5_000_000)}"}`)).toMatch(/up to 4 MiB/);
     expect(verdict("size(value) > 0", `${"[".repeat(100_000)}${"]".repeat(100_000)}`)).toMatch(/nested too deeply/);
+  });
+
+  test.each([
+    ["timestamp > 1700000000000", 'cannot apply > to timestamp and int; write a time as in `timestamp > timestamp("'],
+    ['timestamp > "2023-01-01"', "write a time"],
+    ['timestamp > timestamp("2023-01-01")', "write a time"],
+    ['timestamp > duration("1h")', "write a time"],
+    ["timestamp - 5 > timestamp", "write a duration"],
+    ["timestamp - timestamp > 5", "write a duration"],
+    ['timestamp - duration("1d") > timestamp', "write a duration"],
+    ["value.s > 5", "cannot apply > to string and int; write numbers without quotes"],
+    ['offset > "3"', "write numbers without quotes"],
+    ["value.z > 3", "exclude null"],
+    ['value.n.contains("5")', "cannot apply contains() to int and string; convert"],
+    ['value.contains("5")', "select a field"],
+    ["value.l.contains(1)", "test a list"],
+    ["value.n.exists(x, x)", "cannot iterate over int; test a list"],
+    ['"a" in value.s', "cannot apply in to string and string; search a string"],
+    ["value.d % 2 == 1", "convert numbers"],
+    ['value.s > b"a"', "write bytes"],
+    ["value.n && true", "write a condition"],
+    ["!value.n", "write a condition"],
+    ["value.n ? true : false", "write a condition"],
+    ["value.n", "write a condition"],
+  ])("explains the type error of %s with a valid example", (source, expected) => {
+    const value = '{"n":5,"d":1.5,"s":"7","z":null,"l":[1],"id":1,"total":2,"name":"a","tags":["a"]}';
+    const error = String(verdict(source, value));
+    expect(error).toContain(expected);
+    const example = error.split("`")[1]!;
+    expect(typeof celFilter(example).test(recordOf(value, { key: Buffer.from("1") }), PLAIN)).toBe("boolean");
   });
 
   test.each([
