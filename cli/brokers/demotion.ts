@@ -8,6 +8,7 @@ import { DemotionAdmin } from "../../client/admin/demotion-admin.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
 import { clusterArguments } from "../client/cluster-arguments.ts";
 import { FAILED, INTERRUPTED, warn } from "../terminal/exit.ts";
+import { onSignals } from "../terminal/signals.ts";
 import { type Output, print } from "../terminal/table.ts";
 
 interface DemotionOptions extends ClientOptions {
@@ -34,11 +35,12 @@ async function apply(change: Change, options: DemotionOptions): Promise<DemotedB
   const admin = new DemotionAdmin(access, brokerId(change.broker));
   const { clock } = admin;
   let isCommitted = false;
-  process.once("SIGINT", () => {
+  const onFirst = (): void => {
     const unconfirmed = admin.isSent ? "the change may still apply, so check `tidemark status`" : "nothing was changed";
     warn(`interrupted; ${isCommitted ? change.committedText : unconfirmed}`);
     process.exit(INTERRUPTED);
-  });
+  };
+  onSignals(["SIGINT"], { onFirst });
   try {
     await admin.change({ isDemoted: change.isDemoted, isForced: options.force === true });
     isCommitted = true;

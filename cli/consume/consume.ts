@@ -4,7 +4,8 @@ import { shellWord } from "#base/shell-command.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
 import { type RegistryOptions, registrySettings } from "../client/registry-options.ts";
 import { KafkaClient } from "../../client/kafka-client.ts";
-import { endWithReader, exitWith, FAILED, INTERRUPTED, warn } from "../terminal/exit.ts";
+import { endWithReader, exitWith, FAILED, warn } from "../terminal/exit.ts";
+import { onSignals, STOP_SIGNALS } from "../terminal/signals.ts";
 import { amountText, StatusLine } from "../terminal/progress-line.ts";
 import { GroupReader } from "../../client/consumer/group-reader.ts";
 import type { ReadRecord } from "../../client/consumer/read-record.ts";
@@ -185,7 +186,7 @@ export async function consume(topic: string, options: ConsumeOptions): Promise<v
   const printer = new Printer(format, new RecordDecoder(client, decoding), recordsMax);
   const selector = new RecordSelector(client, { filters, external: decoding.external, warn: warning });
   const stop = { isRequested: false };
-  onSignals(stop);
+  onSignals(STOP_SIGNALS, { onFirst: () => (stop.isRequested = true) });
   const reading = new Reading(client, { topic, from: access.name, start, until, selector, printer, stop }, options);
   try {
     await reading.run();
@@ -199,16 +200,6 @@ export async function consume(topic: string, options: ConsumeOptions): Promise<v
   client.close();
   // Flushes what was printed before the process ends.
   process.stdout.write("", () => (printer.failure === null ? process.exit(0) : exitWith(FAILED, printer.failure)));
-}
-
-/** Asked once, the command ends in good order; asked twice, at once. */
-function onSignals(stop: { isRequested: boolean }): void {
-  for (const signal of ["SIGINT", "SIGTERM"] as const) {
-    process.on(signal, () => {
-      if (stop.isRequested) process.exit(INTERRUPTED);
-      stop.isRequested = true;
-    });
-  }
 }
 
 interface What extends SelectedRange {

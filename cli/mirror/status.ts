@@ -9,6 +9,7 @@ import { pause } from "../../client/retry-budget.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { withAdmin } from "../client/with-admin.ts";
 import { endWithReader, INTERRUPTED, withCompleteAdvice } from "../terminal/exit.ts";
+import { onSignals } from "../terminal/signals.ts";
 import { jsonText, type Output } from "../terminal/table.ts";
 import { selectionOf } from "./source.ts";
 import { isCatchingUp, type MirrorReport, type ReportedStatus, reportLines, reportOf } from "./status-report.ts";
@@ -86,7 +87,7 @@ function show(lines: readonly string[]): void {
 }
 
 async function watch(next: () => Promise<MirrorReport>, output: Output): Promise<never> {
-  process.once("SIGINT", () => process.exit(INTERRUPTED));
+  onSignals(["SIGINT"], { onFirst: () => process.exit(INTERRUPTED) });
   for (let isFirst = true; ; isFirst = false) {
     const report = await next().catch((error: unknown) => {
       if (isFirst || !isTidemarkError(error) || !error.isRetriable) throw error;

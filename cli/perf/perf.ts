@@ -5,6 +5,7 @@ import { requestDeletion, requestTopic } from "../../client/admin/topic-requests
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
 import { durationText } from "../terminal/durations.ts";
 import { exitWith, FAILED, INTERRUPTED, lineFor, warn } from "../terminal/exit.ts";
+import { onSignals, STOP_SIGNALS } from "../terminal/signals.ts";
 import { assignments } from "../terminal/key-values.ts";
 import { jsonText, type Output } from "../terminal/table.ts";
 import { bytesText } from "../terminal/units.ts";
@@ -26,8 +27,6 @@ interface PerfOptions extends ClientOptions {
 
 /** A short retention bounds the disk usage of a long test, and empties the topic of a command that was killed. */
 const TOPIC_CONFIGS = { "cleanup.policy": "delete", "retention.ms": "600000" };
-/** One ctrl-C can arrive twice: from the terminal, and from npx. */
-const REPEATED_SIGNAL_MS = 1000;
 
 function planOf({ rate, recordSize, partitions, duration, consumers }: PerfOptions): LoadPlan {
   if (recordSize * partitions > IN_FLIGHT_BYTES_MAX) {
@@ -89,14 +88,12 @@ async function deleteTopic({ admin, topic }: LoadTest): Promise<boolean> {
 function abortOnSignals({ abort, topic }: LoadTest): void {
   // A closed terminal or pipe must not prevent the deletion.
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
-  let firstAtMs: number | null = null;
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-    process.on(signal, () => {
-      abort.abort(INTERRUPTED);
-      firstAtMs ??= performance.now();
-      if (signal !== "SIGINT" || performance.now() - firstAtMs < REPEATED_SIGNAL_MS) return;
+  onSignals([...STOP_SIGNALS, "SIGHUP"], {
+    onFirst: () => abort.abort(INTERRUPTED),
+    onAgain(signal) {
+      if (signal !== "SIGINT") return;
       warn(`the temporary topic may still exist; ${deletionAdvice(topic)}`);
       process.exit(INTERRUPTED);
-    });
-  }
+    },
+  });
 }

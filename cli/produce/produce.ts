@@ -5,6 +5,7 @@ import { type RegistryOptions, registrySettings } from "../client/registry-optio
 import { openToRead } from "../local/files.ts";
 import type { CodecName } from "../terminal/command-options.ts";
 import { FAILED, INTERRUPTED, lineFor, warn } from "../terminal/exit.ts";
+import { onSignals } from "../terminal/signals.ts";
 import { amountText, StatusLine } from "../terminal/progress-line.ts";
 import { InputLines } from "./input-lines.ts";
 import { type LineReader, lineReader, type RecordOptions } from "./line-reader.ts";
@@ -44,7 +45,7 @@ export async function produce(topic: string, files: readonly string[], options: 
   };
   const sender = new RecordSender({ producer: { leaders, send: producer.send.bind(producer) }, choice });
   const feed = new Feed(inputs, sender, read, schemas);
-  process.once("SIGINT", () => feed.interrupt());
+  onSignals(["SIGINT"], { onFirst: () => feed.interrupt() });
   try {
     await feed.run();
   } catch (error) {

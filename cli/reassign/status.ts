@@ -6,6 +6,7 @@ import { kafkaErrorIn } from "../../client/errors.ts";
 import { RetryBudget, pause } from "../../client/retry-budget.ts";
 import { clusterArguments } from "../client/cluster-arguments.ts";
 import { endWithReader, INTERRUPTED } from "../terminal/exit.ts";
+import { onSignals } from "../terminal/signals.ts";
 import { StatusLine } from "../terminal/progress-line.ts";
 import { idCell, print } from "../terminal/table.ts";
 import { barText, bytesText } from "../terminal/units.ts";
@@ -73,10 +74,11 @@ async function watch(
   const progress = new ReassignProgress(first);
   const startedAtMs = performance.now();
   const text = (): string => progress.text((performance.now() - startedAtMs) / 1000);
-  process.once("SIGINT", () => {
+  const onFirst = (): void => {
     line.close(text);
     process.exit(INTERRUPTED);
-  });
+  };
+  onSignals(["SIGINT"], { onFirst });
   const retryBudget = new RetryBudget(RETRY_BUDGET_MS);
   let moving = first;
   let reported: string[] = [];

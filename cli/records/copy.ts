@@ -15,6 +15,7 @@ import type { SelectionOptions } from "../consume/selection-options.ts";
 import type { CodecName } from "../terminal/command-options.ts";
 import { isConfirmed, isInteractive } from "../client/confirmation.ts";
 import { exitWith, FAILED, INTERRUPTED, warn } from "../terminal/exit.ts";
+import { onSignals, STOP_SIGNALS } from "../terminal/signals.ts";
 import type { PartitionerName } from "../terminal/partitioner-option.ts";
 import { amountText, StatusLine } from "../terminal/progress-line.ts";
 import type { Output } from "../terminal/table.ts";
@@ -205,12 +206,11 @@ class Copy {
   /** The first signal only stops the reading, so that the summary is exact. */
   #secondSignal(): Promise<void> {
     return new Promise((resolve) => {
-      const onSignal = (): void => {
-        if (this.#isInterrupted) resolve();
-        else this.#line.say("tidemark: waiting for the records in flight; a second ctrl-C does not wait");
+      const onFirst = (): void => {
+        this.#line.say("tidemark: waiting for the records in flight; a second ctrl-C does not wait");
         this.#isInterrupted = true;
       };
-      process.on("SIGINT", onSignal).on("SIGTERM", onSignal);
+      onSignals(STOP_SIGNALS, { onFirst, onAgain: () => resolve() });
     });
   }
 }

@@ -7,6 +7,7 @@ import { registryAccess } from "../client/registry-access.ts";
 import { directAccess } from "../client/registry-endpoints.ts";
 import { registrySettingsOf } from "../client/registry-options.ts";
 import { exitWith, FAILED, INTERRUPTED, warn } from "../terminal/exit.ts";
+import { onSignals, STOP_SIGNALS } from "../terminal/signals.ts";
 import { StatusLine } from "../terminal/progress-line.ts";
 import { type Output, print } from "../terminal/table.ts";
 import { withAccess } from "./with-registry.ts";
@@ -20,7 +21,6 @@ interface CopyOptions extends ClientOptions, Partial<Record<`${Side}${"" | "Auth
 }
 
 const PROBLEMS_SHOWN_MAX = 20;
-const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
 function reject(message: string): never {
   throw new TidemarkError("BAD_INPUT", message);
@@ -62,13 +62,11 @@ async function run(
     if (versions.length === 0) reject(`--subject ${subject}: ${source.name} has no such subject`);
   }
   const [status, interruption] = [new StatusLine(), new AbortController()];
-  // A second signal ends the process at once.
-  const onSignal = (): void => {
-    for (const signal of SIGNALS) process.off(signal, onSignal);
+  const onFirst = (): void => {
     status.say("tidemark: stopping, and restoring the target's mode");
     interruption.abort();
   };
-  for (const signal of SIGNALS) process.on(signal, onSignal);
+  const removeHandlers = onSignals(STOP_SIGNALS, { onFirst });
   let progress = "";
   try {
     return await copySchemas({
@@ -86,7 +84,7 @@ async function run(
     if (interruption.signal.aborted) exitWith(INTERRUPTED, error);
     throw error;
   } finally {
-    for (const signal of SIGNALS) process.off(signal, onSignal);
+    removeHandlers();
   }
 }
 

@@ -3,10 +3,9 @@ import { openPolicies } from "#adapters/object-store/policies/open-policies.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { parseStoreOption } from "../local/store-option.ts";
 import { INTERRUPTED, warn } from "../terminal/exit.ts";
+import { onSignals, STOP_SIGNALS } from "../terminal/signals.ts";
 import { type Output, print } from "../terminal/table.ts";
 import { checkStore } from "./store-report.ts";
-
-const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
 /** `tidemark store check`. */
 export async function check(url: string, options: { output: Output; quick?: boolean }): Promise<void> {
@@ -18,7 +17,7 @@ export async function check(url: string, options: { output: Output; quick?: bool
     warn("interrupted; deleting the temporary objects");
     interruption.abort();
   };
-  for (const name of SIGNALS) process.once(name, interrupt);
+  onSignals(STOP_SIGNALS, { onFirst: interrupt });
   const { signal } = interruption;
   const run = { kind: settings.kind, isQuick: options.quick === true, signal, policies };
   const report = await checkStore(store, run).finally(() => store.close());

@@ -250,8 +250,9 @@ describe("tidemark up", () => {
     const pids = site.pids();
     run.process.kill("SIGINT");
     await run.says("stopping");
-    run.process.kill("SIGINT");
-    expect(await run.exit()).toBe(1);
+    // A signal that closely follows the first is ignored.
+    const repeating = setInterval(() => run.process.kill("SIGINT"), 100);
+    expect(await run.exit().finally(() => clearInterval(repeating))).toBe(1);
     await until(() => !pids.some((pid) => isAlive(pid)));
     expect(run.err).toContain("killing the remaining processes");
   });

@@ -17,6 +17,7 @@ import { CONSOLE_PORT_DEFAULT } from "../local/console-files.ts";
 import type { ConsoleStart } from "../local/console-messages.ts";
 import { TEST_SETTINGS_VARIABLE, type TestSettings } from "../local/test-cluster-messages.ts";
 import { FAILED, lineFor, withCompleteAdvice } from "../terminal/exit.ts";
+import { signalListener, STOP_SIGNALS } from "../terminal/signals.ts";
 import { shellCommand } from "#base/shell-command.ts";
 import { ConsoleProcess } from "./console-process.ts";
 import { checkVolume } from "./container.ts";
@@ -359,13 +360,14 @@ function stopOnSignals(
     );
   };
   process.on("SIGUSR2", () => cluster.startDead());
-  for (const signal of ["SIGTERM", "SIGINT"] as const) process.on(signal, onSignal);
+  const listener = signalListener({ onFirst: onSignal, onAgain: onSignal });
+  for (const signal of STOP_SIGNALS) process.on(signal, listener);
   process.on("SIGHUP", () => {
     hungUpAtMs = performance.now();
-    if (!outlivesTerminal) onSignal();
+    if (!outlivesTerminal) listener("SIGHUP");
   });
   const stopOnce = (): void => {
-    if (!isStopping) onSignal();
+    if (!isStopping) listener("SIGTERM");
   };
   if (npmShell !== null) watchParent(npmShell, { hungUpAtMs: () => hungUpAtMs, onGone: stopOnce });
   return stopOnce;
