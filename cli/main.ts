@@ -2,6 +2,7 @@ import { enableCompileCache } from "node:module";
 import { CommanderError } from "commander";
 import { endWithLauncher } from "./local/launch-context.ts";
 import { applyProfile } from "./profiles/apply-profile.ts";
+import { confirmIfProtected } from "./profiles/protection.ts";
 import { parse, program } from "./program.ts";
 import { completeAdviceWith, exitWith, FAILED, USAGE, warn } from "./terminal/exit.ts";
 import { watchOptionMistakes } from "./terminal/option-mistakes.ts";
@@ -23,6 +24,7 @@ try {
   root.hook("preAction", (_, command) => {
     for (const mistake of mistakes) warn(`warning: ${mistake}`);
     applyProfile(command, process.env);
+    return confirmIfProtected(command, process.argv.slice(2));
   });
   root.hook("preAction", async (_, command) => {
     const hasOptions = Object.keys(command.opts()).some((key) => command.getOptionValueSource(key) !== "default");

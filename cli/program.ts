@@ -4,6 +4,7 @@ import { adminCommands } from "./admin-commands.ts";
 import { registryOptions } from "./client/registry-options.ts";
 import { completionCommand } from "./completion/command.ts";
 import { profilesCommand } from "./profiles/command.ts";
+import { addYesOptions } from "./profiles/protection.ts";
 import { consoleCommand } from "./console/command.ts";
 import { encodings } from "../client/consumer/json-line.ts";
 import {
@@ -115,6 +116,7 @@ export function program(): Command {
   ];
   for (const command of [...commands, consoleCommand(), verifyCommand(), healthCommand()]) root.addCommand(command);
   root.addCommand(profilesCommand()).addCommand(completionCommand(root));
+  addYesOptions(root);
   for (const command of [root, ...root.commands, ...root.commands.flatMap((one) => one.commands)]) {
     if (command !== root) command.copyInheritedSettings(root);
     command.exitOverride();

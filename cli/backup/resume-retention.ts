@@ -65,7 +65,8 @@ async function resume(client: AdminClient, topic: string | undefined, options: R
   const losses = [...effects].filter(([, effect]) => effect !== null);
   for (const [name, effect] of losses) warn(`warning: ${name}: ${effect}`);
   for (const [name, effect] of INTERNAL_EFFECTS) if (paused.some((one) => one === name)) warn(`${name}: ${effect}`);
-  if (losses.length > 0 && !(await isConfirmed("Resume retention?", options, client))) {
+  const asks = losses.length > 0 || options.isProtected === true;
+  if (asks && !(await isConfirmed("Resume retention?", options, client))) {
     throw new TidemarkError(
       "REFUSED",
       "retention stays paused; to keep the records, raise the topics' retention first",

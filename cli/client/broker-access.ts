@@ -29,6 +29,8 @@ export interface ClientOptions {
   readonly commandConfig?: string;
   /** The profile that has supplied the other options. */
   readonly profile?: string;
+  /** The profile is protected. */
+  readonly isProtected?: boolean;
 }
 
 /** Reaches the cluster with these settings; null: with those that the cluster itself provides, if any. */

@@ -4,7 +4,7 @@ import { printable } from "#base/printable.ts";
 import type { Output } from "../terminal/table.ts";
 import type { ClientOptions } from "./broker-access.ts";
 
-interface ConfirmationOptions extends ClientOptions {
+export interface ConfirmationOptions extends ClientOptions {
   readonly yes?: boolean;
   readonly output: Output;
 }
@@ -20,7 +20,7 @@ export const isInteractive = (output: Output): boolean =>
 
 /**
  * Names the affected cluster, and asks a person at a terminal. With `--yes`, with JSON output and in scripts, the
- * answer is yes.
+ * answer is yes; with a protected profile, `confirmIfProtected` has already required `--yes`.
  */
 export async function isConfirmed(question: string, options: ConfirmationOptions, target: Target): Promise<boolean> {
   const { yes = false, output } = options;

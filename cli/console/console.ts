@@ -5,6 +5,7 @@ import { stopOnSignals } from "#adapters/process-end.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { Logger } from "#base/logging.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
+import { clusterArguments } from "../client/cluster-arguments.ts";
 import { type RegistryOptions, registrySettings } from "../client/registry-options.ts";
 import { clusterIdAt } from "../client/same-cluster.ts";
 import { IDENTITY_FILE, readIdentity } from "../local/cluster-file.ts";
@@ -34,6 +35,8 @@ async function portOf(port: number | undefined): Promise<number> {
 /** Paths are absolute, because a command that the console shows may be run in any directory. */
 function commandOptionsOf(options: ClientOptions, { isLocal }: { isLocal: boolean }): string[] {
   const { bootstrap, cluster, context, data, kubeconfig, commandConfig } = options;
+  if (options.isProtected === true)
+    return clusterArguments({ ...options, ...(commandConfig && { commandConfig: path.resolve(commandConfig) }) });
   const values = {
     "--data": isLocal && (bootstrap ?? cluster) === undefined ? path.resolve(data) : undefined,
     "--bootstrap": bootstrap,

@@ -37,7 +37,7 @@ function selectedName(command: Command, env: NodeJS.ProcessEnv): string | null {
 }
 
 /** The profile's values, under the names that this command has for them. */
-function valuesFor(command: Command, profile: Profile): Values {
+function valuesFor(command: Command, profile: Omit<Profile, "protected">): Values {
   const { schemaRegistry: url, schemaRegistryAuthFile: authFile, schemaRegistryCaFile: caFile, ...cluster } = profile;
   if (url === undefined || givenFlag(command, ["schemaRegistry"]) !== undefined) return cluster;
   // The `schemas` commands would send the brokers' credentials to the registry, so they get only the registry's.
@@ -54,7 +54,7 @@ function valuesFor(command: Command, profile: Profile): Values {
 export function applyProfile(command: Command, env: NodeJS.ProcessEnv): void {
   const name = accepts(command, "profile") ? selectedName(command, env) : null;
   if (name === null) return;
-  const profile = new ProfileFiles(env).read(name);
+  const { protected: isProtected = false, ...profile } = new ProfileFiles(env).read(name);
   const selector = selectorOf(profile)!;
   const selects = `profile ${name} selects its cluster with ${PROFILE_FLAGS[selector]}`;
   if (!accepts(command, selector)) reject(`${selects}, which \`${command.name()}\` does not support`);
@@ -65,5 +65,6 @@ export function applyProfile(command: Command, env: NodeJS.ProcessEnv): void {
     if (isOpen && value !== undefined) command.setOptionValueWithSource(key, value, "config");
   }
   if (values["data"] !== undefined) command.setOptionValue("isDataNamed", true);
+  if (isProtected) command.setOptionValue("isProtected", true);
   command.setOptionValueWithSource("profile", name, command.getOptionValueSource("profile") ?? "env");
 }

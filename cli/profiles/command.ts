@@ -14,7 +14,8 @@ function setCommand(): Command {
     .addOption(clusterOption().conflicts("bootstrap"))
     .option("--command-config <file>", "Kafka client properties file, as for Kafka's tools")
     .addOption(kubeconfigOption())
-    .addOption(contextOption());
+    .addOption(contextOption())
+    .option("--protected", "make destructive commands ask for confirmation, or require --yes");
   for (const option of registryOptions()) set.addOption(option);
   return set.action(async (name: string, options) => (await load()).setProfile(name, options));
 }

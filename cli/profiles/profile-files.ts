@@ -17,7 +17,10 @@ export const PROFILE_FLAGS = {
 } as const;
 
 export type ProfileKey = keyof typeof PROFILE_FLAGS;
-export type Profile = { [Key in ProfileKey]?: string };
+export type Profile = { [Key in ProfileKey]?: string } & {
+  /** Destructive commands need a confirmation. Older versions reject the field, so they cannot ignore it. */
+  protected?: boolean;
+};
 
 const SELECTORS = ["cluster", "bootstrap", "data", "commandConfig"] as const;
 const NAME = /^[A-Za-z0-9][\w.-]{0,62}$/;
@@ -54,7 +57,9 @@ export class ProfileFiles {
     const invalid = (problem: string): never =>
       reject(`${file}: ${problem}; replace it with \`tidemark profiles set\``);
     if (profile === null) return invalid("is not a JSON object");
-    for (const [key, value] of Object.entries(profile)) {
+    const { protected: isProtected = false, ...options } = profile as Record<string, unknown>;
+    if (typeof isProtected !== "boolean") invalid("protected must be true or false");
+    for (const [key, value] of Object.entries(options)) {
       if (!Object.hasOwn(PROFILE_FLAGS, key)) invalid(`has the unknown field ${key}`);
       if (typeof value !== "string" || value === "") invalid(`${key} must be a non-empty string`);
     }

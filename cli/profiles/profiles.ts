@@ -16,8 +16,10 @@ interface OutputOptions {
 const KEYS = Object.keys(PROFILE_FLAGS) as ProfileKey[];
 const PATH_KEYS = ["data", "kubeconfig", "commandConfig", "schemaRegistryAuthFile", "schemaRegistryCaFile"];
 
-const optionsText = (profile: Profile): string =>
-  KEYS.flatMap((key) => (profile[key] === undefined ? [] : [PROFILE_FLAGS[key], profile[key]])).join(" ");
+function optionsText(profile: Profile): string {
+  const words = KEYS.flatMap((key) => (profile[key] === undefined ? [] : [PROFILE_FLAGS[key], profile[key]]));
+  return [...words, ...(profile.protected === true ? ["--protected"] : [])].join(" ");
+}
 
 /** Errors do not quote the value, which may be a secret that was passed in place of its file. */
 function storedValue(key: ProfileKey, value: string): string {
@@ -58,12 +60,24 @@ export async function profileOf(options: Profile): Promise<Profile> {
   return { ...profile, cluster: qualified, context: current.context, ...(file !== null && { kubeconfig: file }) };
 }
 
+/** False for a missing or invalid profile, which `set` must still be able to write. */
+function isProtected(files: ProfileFiles, name: string): boolean {
+  try {
+    return files.read(name).protected === true;
+  } catch (error) {
+    if (isTidemarkError(error)) return false;
+    throw error;
+  }
+}
+
 /** `tidemark profiles set`. */
 export async function setProfile(name: string, options: Profile & OutputOptions): Promise<void> {
   const files = new ProfileFiles(process.env);
-  const profile = await profileOf(options);
+  const profile = { ...(await profileOf(options)), ...(options.protected === true && { protected: true }) };
   const outcome = files.names().includes(name) ? "replaced" : "created";
+  const losesProtection = options.protected !== true && isProtected(files, name);
   files.write(name, profile);
+  if (losesProtection) warn(`warning: profile ${name} is no longer protected; to keep the protection, add --protected`);
   print(options.output, {
     json: { name, ...profile },
     rows: [[`${outcome} profile ${name}: ${optionsText(profile)}`]],
