@@ -1,6 +1,7 @@
 import { isTidemarkError } from "#base/errors.ts";
 import { intendedName } from "#base/nearest.ts";
-import type { AdminClient } from "../../client/admin/admin-client.ts";
+import type { BrokerAccess } from "../../client/access.ts";
+import { AdminClient } from "../../client/admin/admin-client.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
 import { usersOf } from "../../client/admin/user-requests.ts";
 import { warn } from "../terminal/exit.ts";
@@ -41,4 +42,18 @@ export async function warnIfMisspelt(client: AdminClient, { kind, name, undo }: 
   const intended = intendedName(name, (await ifAvailable(lookups[kind](client))) ?? []);
   if (intended === null) return;
   warn(`warning: found no ${kind} ${name}; if you meant ${intended}, undo this with \`tidemark ${undo}\``);
+}
+
+/** For a topic or group that the command has created as a side effect. */
+export async function warnIfCreatedByMistake(
+  access: BrokerAccess,
+  { kind, name, undo }: Reference & { readonly name: string },
+): Promise<void> {
+  const client = new AdminClient(access);
+  const names = (await ifAvailable(lookups[kind](client))) ?? [];
+  client.close();
+  const others = names.filter((other) => other !== name);
+  const intended = intendedName(name, others);
+  if (intended === null) return;
+  warn(`warning: this command uses ${kind} ${name}; if you meant ${intended}, undo this with \`tidemark ${undo}\``);
 }

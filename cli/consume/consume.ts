@@ -1,7 +1,9 @@
 import { once } from "node:events";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { shellWord } from "#base/shell-command.ts";
+import type { BrokerAccess } from "../../client/access.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
+import { warnIfCreatedByMistake } from "../client/misspellings.ts";
 import { type RegistryOptions, registrySettings } from "../client/registry-options.ts";
 import { KafkaClient } from "../../client/kafka-client.ts";
 import { endWithReader, exitWith, FAILED, warn } from "../terminal/exit.ts";
@@ -187,7 +189,7 @@ export async function consume(topic: string, options: ConsumeOptions): Promise<v
   const selector = new RecordSelector(client, { filters, external: decoding.external, warn: warning });
   const stop = { isRequested: false };
   onSignals(STOP_SIGNALS, { onFirst: () => (stop.isRequested = true) });
-  const reading = new Reading(client, { topic, from: access.name, start, until, selector, printer, stop }, options);
+  const reading = new Reading(client, { topic, access, start, until, selector, printer, stop }, options);
   try {
     await reading.run();
     selector.reportFailures();
@@ -204,8 +206,7 @@ export async function consume(topic: string, options: ConsumeOptions): Promise<v
 
 interface What extends SelectedRange {
   readonly topic: string;
-  /** Whom it is read from, for messages. */
-  readonly from: string;
+  readonly access: BrokerAccess;
   readonly selector: RecordSelector;
   readonly printer: Printer;
   readonly stop: { readonly isRequested: boolean };
@@ -223,7 +224,7 @@ class Reading {
     this.#what = what;
     this.#options = options;
     const isCommittedOnly = options.uncommitted !== true;
-    this.#reader = new TopicReader(client, { ...what, isCommittedOnly, warn: warning });
+    this.#reader = new TopicReader(client, { ...what, from: what.access.name, isCommittedOnly, warn: warning });
   }
 
   run(): Promise<void> {
@@ -247,9 +248,13 @@ class Reading {
 
   /** A member goes on until it is stopped, unless it is to end at the ends. */
   async #inGroup(group: string): Promise<void> {
-    const { topic, start, until, printer } = this.#what;
+    const { topic, access, start, until, printer } = this.#what;
     const follows = this.#options.untilEnd !== true && until === null;
-    const reader = new GroupReader(this.#client, this.#reader, { topic, group, start, follows });
+    let nameCheck = null as Promise<void> | null;
+    const onNoOffsets = (): void => {
+      nameCheck ??= warnIfCreatedByMistake(access, { kind: "group", name: group, undo: "groups delete" });
+    };
+    const reader = new GroupReader(this.#client, this.#reader, { topic, group, start, follows, onNoOffsets });
     await reader.read({
       isOver: () => this.#isOver,
       onRecords: async (records, next) => {
@@ -257,6 +262,7 @@ class Reading {
         return count === records.length ? next : (records[count]?.offset ?? next);
       },
     });
+    await nameCheck;
   }
 
   get #isOver(): boolean {

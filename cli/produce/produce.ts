@@ -1,12 +1,16 @@
 import type { Readable } from "node:stream";
 import { TidemarkError } from "#base/errors.ts";
+import type { BrokerAccess } from "../../client/access.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
+import { warnIfCreatedByMistake } from "../client/misspellings.ts";
 import { type RegistryOptions, registrySettings } from "../client/registry-options.ts";
 import { openToRead } from "../local/files.ts";
 import type { CodecName } from "../terminal/command-options.ts";
 import { FAILED, INTERRUPTED, lineFor, warn } from "../terminal/exit.ts";
 import { onSignals } from "../terminal/signals.ts";
 import { amountText, StatusLine } from "../terminal/progress-line.ts";
+import { counted } from "../terminal/units.ts";
+import { INDENTED_JSON_ADVICE, startsIndentedJson } from "./indented-json.ts";
 import { InputLines } from "./input-lines.ts";
 import { type LineReader, lineReader, type RecordOptions } from "./line-reader.ts";
 import { Partitioner } from "../../client/producer/partitioner.ts";
@@ -33,7 +37,9 @@ export async function produce(topic: string, files: readonly string[], options: 
   const access = await brokerAccess(options);
   const onWait = (why: string): void => warn(`topic ${topic}: ${why}; retrying for up to two minutes`);
   const acks = ACKS[options.acks] ?? -1;
-  const producer = await TopicProducer.connected(access, { topic, acks, compression, onWait });
+  let creationNotice = Promise.resolve();
+  const onCreated = (count: number): void => void (creationNotice = reportCreation(access, topic, count));
+  const producer = await TopicProducer.connected(access, { topic, acks, compression, onWait, onCreated });
   await schemas.open(producer.client, options);
   const hash = options.partitioner === "librdkafka" ? "librdkafka" : "java";
   const choice = new Partitioner(Math.floor(Math.random() * 2 ** 31), hash);
@@ -50,13 +56,13 @@ export async function produce(topic: string, files: readonly string[], options: 
     await feed.run();
   } catch (error) {
     await sender.drained();
-    await schemas.awaitWarnings();
+    await Promise.all([schemas.awaitWarnings(), creationNotice]);
     await producer.close();
     feed.end();
     warn(`${lineFor(error)}; ${ackedText(sender)}`);
     process.exit(FAILED);
   }
-  await schemas.awaitWarnings();
+  await Promise.all([schemas.awaitWarnings(), creationNotice]);
   await producer.close();
   feed.end();
   if (sender.fault !== null) {
@@ -65,6 +71,11 @@ export async function produce(topic: string, files: readonly string[], options: 
     process.exit(FAILED);
   }
   process.exit(feed.wasInterrupted ? INTERRUPTED : 0);
+}
+
+async function reportCreation(access: BrokerAccess, topic: string, partitionCount: number): Promise<void> {
+  warn(`topic ${topic} did not exist, and was created with ${counted(partitionCount, "partition")}`);
+  await warnIfCreatedByMistake(access, { kind: "topic", name: topic, undo: "topics delete" });
 }
 
 function ackedText({ safe, taken, fault }: RecordSender): string {
@@ -134,17 +145,19 @@ class Feed {
     const lines = new InputLines(name);
     let count = 0;
     const add = async (batch: readonly Buffer[]): Promise<void> => {
-      try {
-        for (const line of batch) {
-          count++;
+      for (const line of batch) {
+        count++;
+        try {
           const result = this.#read(line);
           const record = result instanceof Promise ? await result : result;
           if (record === null) continue;
-          this.#schemas.checkRawBytes(record);
+          if (count === 1 && startsIndentedJson(line)) warn(`warning: ${name}: ${INDENTED_JSON_ADVICE}`);
+          this.#schemas.check(record);
           this.#sender.add(record);
+        } catch (cause) {
+          const advice = startsIndentedJson(line) ? `; ${INDENTED_JSON_ADVICE}` : "";
+          throw new TidemarkError("BAD_INPUT", `${name}:${count}: ${lineFor(cause)}${advice}`, { cause });
         }
-      } catch (cause) {
-        throw new TidemarkError("BAD_INPUT", `${name}:${count}: ${lineFor(cause)}`, { cause });
       }
     };
     try {

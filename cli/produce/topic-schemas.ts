@@ -8,8 +8,10 @@ import type { SchemaEncoder } from "../../client/schemas/encoding/schema-encoder
 import { externalCatalog } from "../../client/schemas/registry-client.ts";
 import type { RegistrySettings } from "../../client/schemas/registry-settings.ts";
 import type { BuiltInSource, SchemaDecoder } from "../../client/schemas/schema-decoder.ts";
+import { addSchemaIds, emptySchemaIds } from "../../client/schemas/schema-ids.ts";
 import type { SchemaCatalog, SchemaSelector } from "../../client/schemas/schema-selection.ts";
-import { framingOf, RECORD_PARTS, type RecordPart } from "../../client/schemas/wire-format.ts";
+import { subjectWarnings } from "../../client/schemas/subject-check.ts";
+import { RECORD_PARTS, type RecordPart } from "../../client/schemas/wire-format.ts";
 import { warn } from "../terminal/exit.ts";
 
 /** How long an unresponsive registry can delay the exit. It never delays records without a schema. */
@@ -44,7 +46,11 @@ export class TopicSchemas {
   readonly #external: RegistrySettings | null;
   #registry: Registry | null = null;
   #decoder: SchemaDecoder | null = null;
-  readonly #lookups: Partial<Record<RecordPart, Promise<void>>> = {};
+  #kafka: KafkaClient | null = null;
+  readonly #ids = emptySchemaIds();
+  readonly #checkedIds = emptySchemaIds();
+  readonly #warned = new Set<string>();
+  #checks = Promise.resolve();
 
   constructor(topic: string, external: RegistrySettings | null) {
     this.#topic = topic;
@@ -53,6 +59,7 @@ export class TopicSchemas {
 
   /** Loads the selected schemas. The client must have connected. @throws TidemarkError */
   async open(kafka: KafkaClient, options: SchemaOptions): Promise<void> {
+    this.#kafka = kafka;
     this.#registry = registryOf(kafka, this.#external);
     for (const part of RECORD_PARTS) {
       const selector = options[`${part}Schema`];
@@ -65,6 +72,7 @@ export class TopicSchemas {
       }
       const subject = `${this.#topic}-${part}`;
       const schema = await this.#registry.catalog.select(subject, selector);
+      this.#checkedIds[part].add(schema.id);
       if (schema.isForeign) warn(`schema ${schema.id} is registered only for other subjects than ${subject}`);
       const { SchemaEncoder } = await import("../../client/schemas/encoding/schema-encoder.ts");
       const [message, isAvroJson] = [options[`${part}Message`] ?? null, options.avroJson === true];
@@ -82,24 +90,31 @@ export class TopicSchemas {
     return await this.#decoder.decode({ ...record, topic }, part);
   }
 
-  /** Warns once for each part that has no schema id although the topic has a subject for it. */
-  checkRawBytes(record: NewRecord): void {
-    if (this.#registry === null) return;
-    for (const part of RECORD_PARTS) {
-      if (this.#lookups[part] !== undefined || record[part] === null || framingOf(record, part) !== null) continue;
-      this.#lookups[part] = this.#warnIfSubjectExists(this.#registry.catalog, part);
-    }
+  /** Warns in the background if the topic has a subject, and the record has none of its schema ids. */
+  check(record: NewRecord): void {
+    if (this.#registry === null || !addSchemaIds(this.#ids, record)) return;
+    this.#checks = this.#checks.then(() => this.#checkNewIds());
   }
 
   async awaitWarnings(): Promise<void> {
-    await Promise.race([Promise.all(Object.values(this.#lookups)), delay(LOOKUP_WAIT_MS)]);
+    await Promise.race([this.#checks, delay(LOOKUP_WAIT_MS)]);
   }
 
-  async #warnIfSubjectExists(catalog: SchemaCatalog, part: RecordPart): Promise<void> {
-    const subject = `${this.#topic}-${part}`;
-    if (!(await catalog.hasSubject(subject))) return;
-    const problem = `subject ${subject} exists, but ${part}s are written without a schema, which can stop consumers`;
-    const advice = this.encoders[part] ? `remove ${part}Base64` : `add --${part}-schema latest`;
-    warn(`${problem}; to encode JSON, ${advice}`);
+  async #checkNewIds(): Promise<void> {
+    const ids = emptySchemaIds();
+    for (const part of RECORD_PARTS) {
+      for (const id of this.#ids[part]) {
+        if (!this.#checkedIds[part].has(id)) ids[part].add(id);
+        this.#checkedIds[part].add(id);
+      }
+    }
+    const target = { topic: this.#topic, kafka: this.#kafka!, external: this.#external };
+    for (const { part, kind, text } of await subjectWarnings(ids, target)) {
+      // Without a subject, an apparent id may be the start of any binary data.
+      if (kind === "no-subject" || kind === "unchecked" || this.#warned.has(`${part} ${kind}`)) continue;
+      this.#warned.add(`${part} ${kind}`);
+      const advice = this.encoders[part] ? `remove ${part}Base64` : `add --${part}-schema latest`;
+      warn(kind === "no-id" ? `${text}; to encode JSON, ${advice}` : text);
+    }
   }
 }

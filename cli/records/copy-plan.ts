@@ -3,15 +3,13 @@ import type { ReadRecord } from "../../client/consumer/read-record.ts";
 import { type NewRecord, sentSizeOf, sizeOf } from "../../client/producer/new-record.ts";
 import { type KeyHash, partitionOfKey } from "../../client/producer/partitioner.ts";
 import { writeBatches } from "../../client/producer/produce-request.ts";
-import { framingOf } from "../../client/schemas/wire-format.ts";
+import { addSchemaIds, emptySchemaIds } from "../../client/schemas/schema-ids.ts";
 import type { CodecName } from "../terminal/command-options.ts";
 import type { PartitionerName } from "../terminal/partitioner-option.ts";
 import { bytesText, counted } from "../terminal/units.ts";
 import { hasCleanupPolicy, limitOf, type TargetTopic } from "./target-topic.ts";
 
 const BATCH_BYTES_MAX = 512 * 1024;
-/** Binary data that starts with a zero can have any number of apparent schema ids. */
-const SCHEMA_IDS_MAX = 1000;
 const EMPTY = Buffer.alloc(0);
 
 export interface CopySettings {
@@ -47,7 +45,7 @@ export const batchBytesOf = (target: TargetTopic): number =>
 /** Collects facts about the selected records, and checks them against the target. It keeps no record. */
 export class CopyPlan {
   readonly settings: CopySettings;
-  readonly schemaIds = { key: new Set<number | string>(), value: new Set<number | string>() };
+  readonly schemaIds = emptySchemaIds();
   readonly #ranges = new Map<number, PlannedRange>();
   /** The hashes that put every key into its source partition. */
   readonly #sourceHashes = new Set<KeyHash>(["java", "librdkafka"]);
@@ -83,10 +81,7 @@ export class CopyPlan {
       this.#newestMs = Math.max(this.#newestMs, Number(timestampMs));
       if (record.key !== null) this.#addKey(record);
       if (sentSizeOf(copy) > batchBytes) this.#addLarge(record, copy);
-      for (const part of ["key", "value"] as const) {
-        const id = framingOf(record, part)?.id;
-        if (id !== undefined && this.schemaIds[part].size < SCHEMA_IDS_MAX) this.schemaIds[part].add(id);
-      }
+      addSchemaIds(this.schemaIds, record);
     }
   }
 

@@ -7,6 +7,7 @@ import type { Filter } from "../../client/filters/filter.ts";
 import { KafkaClient } from "../../client/kafka-client.ts";
 import { TopicProducer } from "../../client/producer/topic-producer.ts";
 import type { RegistrySettings } from "../../client/schemas/registry-settings.ts";
+import { subjectWarnings } from "../../client/schemas/subject-check.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
 import { type RegistryOptions, registrySettings } from "../client/registry-options.ts";
 import { filtersOf, RecordSelector } from "../consume/record-selector.ts";
@@ -24,7 +25,6 @@ import { CopyPlan, type CopySettings } from "./copy-plan.ts";
 import { type CopyState, copyReport } from "./copy-report.ts";
 import { copyCursors, previewCursors, readSelected } from "./copy-source.ts";
 import { CopyWriter } from "./copy-writer.ts";
-import { schemaWarnings } from "./schema-check.ts";
 import { targetTopic } from "./target-topic.ts";
 
 interface CopyOptions extends ClientOptions, RegistryOptions, SelectionOptions {
@@ -165,7 +165,8 @@ class Copy {
     }).finally(() => this.#line.close(progress));
     this.#selector.reportFailures();
     for (const warning of plan.warnings(Date.now())) this.#warn(warning);
-    for (const warning of await schemaWarnings(plan, this.#kafka, external)) this.#warn(warning);
+    const target = { topic: settings.target.name, kafka: this.#kafka, external };
+    for (const { text } of await subjectWarnings(plan.schemaIds, target)) this.#warn(text);
     return plan;
   }
 

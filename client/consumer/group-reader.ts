@@ -16,6 +16,8 @@ interface GroupOptions {
   readonly start: Start;
   /** Continues past the end offsets seen at startup. */
   readonly follows: boolean;
+  /** Called when none of the assigned partitions has a committed offset. */
+  readonly onNoOffsets?: () => void;
 }
 
 interface GroupReadOptions {
@@ -126,6 +128,7 @@ export class GroupReader {
       .map(({ partition, offset, leaderEpoch }): Cursor => {
         return { partition, next: offset, epochs: new ReadEpochs({ offset: Number(offset), leaderEpoch }), end: null };
       });
+    if (committed.length === 0) this.#options.onNoOffsets?.();
     for (const cursor of await this.#reader.validate(committed)) await this.#commit(generation, cursor);
     const byPartition = new Map(committed.map((cursor) => [cursor.partition, cursor]));
     const bounds = await this.#reader.bounds(generation.partitions);

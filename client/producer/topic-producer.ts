@@ -21,6 +21,8 @@ interface TopicProducerOptions {
   readonly compression: CompressionName;
   /** Whether a missing topic may be created automatically; true by default. */
   readonly createsTopic?: boolean;
+  /** Called once if the topic was missing, and has been created automatically. */
+  readonly onCreated?: (partitionCount: number) => void;
   /** Called when records have waited for seconds, with the reason. */
   readonly onWait?: (why: string) => void;
 }
@@ -71,6 +73,7 @@ export class TopicProducer {
   #refreshedAtMs = 0;
   #refreshing: Promise<TopicMetadata> | null = null;
   #hasReportedWait = false;
+  #isTopicMissing = false;
 
   private constructor(client: KafkaClient, options: TopicProducerOptions) {
     this.#client = client;
@@ -162,13 +165,29 @@ export class TopicProducer {
   }
 
   async #refresh(): Promise<TopicMetadata> {
-    const { topic, createsTopic = true } = this.#options;
-    const metadata = await topicMetadata(this.#client, topic, { createsTopics: createsTopic });
+    const metadata = await this.#findOrCreateTopic();
     if (metadata.isInternal) {
       throw new TidemarkError("BAD_INPUT", "it is an internal topic; this command cannot write to it");
     }
     this.#leaders = metadata;
     this.#refreshedAtMs = this.#clock.monotonic();
+    return metadata;
+  }
+
+  /** A response does not say whether it has created the topic, so the first request creates none. */
+  async #findOrCreateTopic(): Promise<TopicMetadata> {
+    const { topic, createsTopic = true, onCreated } = this.#options;
+    if (!this.#isTopicMissing) {
+      try {
+        return await topicMetadata(this.#client, topic, { createsTopics: createsTopic && this.#leaders !== null });
+      } catch (error) {
+        if (!createsTopic || this.#leaders !== null || !isUnknownTopic(error)) throw error;
+        this.#isTopicMissing = true;
+      }
+    }
+    const metadata = await topicMetadata(this.#client, topic, { createsTopics: true });
+    this.#isTopicMissing = false;
+    onCreated?.(metadata.leaders.length);
     return metadata;
   }
 

@@ -216,6 +216,11 @@ export interface RecordsApi {
     };
     output: RecordPosition;
   };
+  /** Compares the record's schema ids with the subjects of the topic to which it would be resent. */
+  "records.checkResend": {
+    input: { readonly from: RecordAddress; readonly topic: string };
+    output: { readonly warnings: readonly string[] };
+  };
   /** Writes the stored key, value and headers again, with the current time. */
   "records.resend": { input: { readonly from: RecordAddress; readonly to: Destination }; output: RecordPosition };
 }

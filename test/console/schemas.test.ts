@@ -182,6 +182,25 @@ test("the produce form warns of raw bytes, and encodes JSON", async () => {
   await expectText(page, '"note":null');
 });
 
+test("resending warns of a record that lacks the schema of its target", async () => {
+  const caller = new RouteCaller(recordsRoutes, site.access);
+  try {
+    const record = {
+      topic: "copy",
+      partition: 0,
+      key: null,
+      value: { encoding: "utf8", text: "{}" },
+      headers: [],
+    } as const;
+    const from = { topic: "copy", ...(await caller.call("records.produce", record)) };
+    const warningsFor = async (topic: string) => (await caller.call("records.checkResend", { from, topic })).warnings;
+    expect(await warningsFor("orders")).toEqual([expect.stringContaining("values are written without a schema")]);
+    expect(await warningsFor("copy")).toEqual([]);
+  } finally {
+    caller.close();
+  }
+});
+
 test("a resent key keeps its partition within a topic, and needs a partitioner between topics", async () => {
   const caller = new RouteCaller(recordsRoutes, site.access);
   try {

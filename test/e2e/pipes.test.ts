@@ -5,7 +5,7 @@ import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { type Run, type CommandResult } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { partitionFor } from "../../broker/groups/coordinator.ts";
-import { LiveSite } from "../harness/live-site.ts";
+import { LiveSite, withoutCreationNotice } from "../harness/live-site.ts";
 
 jest.setTimeout(180_000);
 
@@ -29,7 +29,7 @@ describe("records through files and pipes", () => {
   const told = (args: readonly string[], input?: string): Promise<CommandResult> => start(args, input).told();
   const done = async (args: readonly string[], input?: string): Promise<string> => {
     const { code, out, err } = await told(args, input);
-    expect({ code, err }).toEqual({ code: 0, err: "" });
+    expect({ code, err: withoutCreationNotice(err) }).toEqual({ code: 0, err: "" });
     return out;
   };
   const linesOf = async (...args: string[]): Promise<string[]> => (await done(args)).split("\n").slice(0, -1);

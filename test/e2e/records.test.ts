@@ -77,11 +77,36 @@ test("a copy within a topic keeps the partition and has new timestamps, so a del
   expect(await outputOf("consume own")).toBe("");
 });
 
-test("the preview names the schema ids that the target's subject lacks", async () => {
+test("produce and the preview name the schema ids that the target's subject lacks", async () => {
   const file = path.join(site.folder, "int.avsc");
   writeFileSync(file, '"int"');
   await outputOf(`schemas register avro-value ${file}`);
-  await outputOf("produce avro", "\0\0\0\0\x01\x02\n\0\0\0\0\x07\x02\n");
+  const produced = await run("produce avro", "\0\0\0\0\x01\x02\n\0\0\0\0\x07\x02\n");
+  expect(produced).toMatchObject({ code: 0, err: expect.stringContaining("subject avro-value lacks schema id 7,") });
   expect((await run("records copy avro avro --dry-run")).err).toContain("subject avro-value lacks schema id 7,");
   expect(await outputOf("consume avro --filter value==1")).toBe("1\n");
+});
+
+test("the preview warns of records without a schema id if the target has a subject", async () => {
+  const { err } = await run("records copy source avro --partitioner java --dry-run");
+  expect(err).toMatch(/^[^\n]*subject avro-value exists, but values are written without a schema[^\n]*\n$/);
+});
+
+test("produce says that it has created a topic, and names the topic that was probably meant", async () => {
+  expect((await run("produce sourec", "x\n")).err).toMatch(/sourec did not exist, .*\n.*if you meant source,/);
+  expect((await run("produce sourec", "x\n")).err).toBe("");
+});
+
+test("consume warns of a new group whose name resembles that of another", async () => {
+  const consume = (group: string) => run(`consume source --until-end --format %o --group ${group}`);
+  expect((await consume("billing")).err).toBe("");
+  expect((await consume("biling")).err).toContain("if you meant billing,");
+});
+
+test("produce explains that indented JSON is not one record", async () => {
+  const explained = { err: expect.stringContaining("each line is a record") };
+  const indented = '{\n  "value": "a"\n}\n';
+  expect(await run("produce sourec", indented)).toMatchObject({ code: 0, ...explained });
+  expect(await run("produce sourec --format json", indented)).toMatchObject({ code: 1, ...explained });
+  expect(await run("produce avro --value-schema latest", indented)).toMatchObject({ code: 1, ...explained });
 });

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "@jest/globals";
 import { FakeRegistry, withSchemaId } from "../../client/schemas/testing/fake-registry.ts";
-import { LiveSite } from "../harness/live-site.ts";
+import { LiveSite, withoutCreationNotice } from "../harness/live-site.ts";
 
 const site = new LiveSite();
 let registry: FakeRegistry;
@@ -21,7 +21,7 @@ const consume = (topic: string, ...args: string[]) =>
 async function produce(topic: string, lines: string, ...args: string[]): Promise<void> {
   const options = ["--format", "json", "--schema-registry", registry.settings.url, ...args];
   const told = await site.run(["produce", topic, "--data", site.folder, ...options], lines).told();
-  expect(told).toMatchObject({ code: 0, err: "" });
+  expect({ code: told.code, err: withoutCreationNotice(told.err) }).toEqual({ code: 0, err: "" });
 }
 
 beforeAll(async () => {

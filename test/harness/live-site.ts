@@ -8,6 +8,10 @@ import { Site } from "../../cli/up/testing/site.ts";
 import type { AdminClient } from "../../client/admin/admin-client.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
 
+/** The standard error of `produce`, without its lines about a topic that it has created. */
+export const withoutCreationNotice = (err: string): string =>
+  err.replace(/^tidemark: topic \S+ did not exist, .*\n(tidemark: warning: this command uses topic .*\n)?/m, "");
+
 const START_ATTEMPTS = 3;
 const PORT_TAKEN = /could not start: .* is in use; stop its process/;
 
@@ -61,7 +65,10 @@ export class LiveSite extends Site {
     const run = this.run(args, `${lines.join("\n")}\n`);
     const code = await run.exit();
     // The lines are plain text, also in a topic that has a subject.
-    const err = run.err.replace(/^tidemark: subject \S+ exists, but \w+ are written without a schema.*\n/gm, "");
+    const err = withoutCreationNotice(run.err).replace(
+      /^tidemark: subject \S+ exists, but \w+ are written without a schema.*\n/gm,
+      "",
+    );
     assert.deepEqual({ code, err }, { code: 0, err: "" });
   }
 

@@ -4,8 +4,9 @@ import { kafkaErrorIn, throwIfError } from "../../../client/errors.ts";
 import type { Connection } from "../../../client/network/connection.ts";
 import { Partitioner } from "../../../client/producer/partitioner.ts";
 import { writeBatches } from "../../../client/producer/produce-request.ts";
+import { subjectWarnings } from "../../../client/schemas/subject-check.ts";
 import { RECORD_PARTS, type RecordPart, withoutIdHeader } from "../../../client/schemas/wire-format.ts";
-import type { InputOf } from "../../api/api.ts";
+import type { InputOf, OutputOf } from "../../api/api.ts";
 import { ProblemError } from "../../api/problem.ts";
 import type { RecordPosition, TypedBytes } from "../../api/records.ts";
 import type { RequestContext } from "../route.ts";
@@ -47,6 +48,21 @@ export async function produceRecord(
   for (const part of RECORD_PARTS) if (input[part]?.encoding === "schema") headers = withoutIdHeader(headers, part);
   const [writer] = writeBatches([{ key, value, headers, partition: null, timestampMs: null }], Date.now());
   return write({ batch: writer!.batch(), key }, { ...input, partitioner: input.partitioner ?? "java" }, context);
+}
+
+export async function checkResend(
+  { from, topic }: InputOf<"records.checkResend">,
+  context: RequestContext,
+): Promise<OutputOf<"records.checkResend">> {
+  // Viewers share an external registry's credentials, so the topic's ACLs are checked first.
+  await TopicSource.open(context, { topic, isCommittedOnly: false, operation: "WRITE" });
+  const { job } = await fetchRecord(from, context);
+  const { schemaIds } = await runJob(context, { kind: "copy", ...job });
+  const { viewer } = context;
+  const target = { topic, kafka: viewer.instance(viewerResources).kafka, external: viewer.console.options.registry };
+  // The reason of a failed check can contain the registry's address.
+  const warnings = (await subjectWarnings(schemaIds, target)).filter(({ kind }) => kind !== "unchecked");
+  return { warnings: warnings.map(({ text }) => text) };
 }
 
 export async function resendRecord({ from, to }: InputOf<"records.resend">, context: RequestContext) {

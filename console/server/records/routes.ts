@@ -5,7 +5,7 @@ import { anyOf, countUpTo, listUpTo, textUpTo } from "../input-checks.ts";
 import { change, query, type Route, type StreamContext, stream } from "../route.ts";
 import { subjectsOf } from "./encode-record.ts";
 import { tailTopic } from "./live-tail.ts";
-import { produceRecord, resendRecord } from "./produce-record.ts";
+import { checkResend, produceRecord, resendRecord } from "./produce-record.ts";
 import { limited, runJob } from "./resources.ts";
 import { describeRecord, fetchRecord } from "./stored-record.ts";
 import { scanTopic } from "./topic-scan.ts";
@@ -93,6 +93,7 @@ export const recordsRoutes: readonly Route[] = [
   // A download holds its whole record until the browser has read it.
   stream("records.download", object({ topic, ...position, part }), limited(download, { weight: 6 })),
   query("records.subjects", object({ topic }), limited(subjectsOf)),
+  query("records.checkResend", object({ from: object({ topic, ...position }), topic }), limited(checkResend)),
   change("records.produce", object({ ...destination, key: typedBytes, value: typedBytes, headers }), produceRecord),
   change(
     "records.resend",

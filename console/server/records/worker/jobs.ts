@@ -5,6 +5,7 @@ import type { EncoderOptions } from "../../../../client/schemas/encoding/schema-
 import type { RegisteredSchema, SchemaRequest } from "../../../../client/schemas/registered-schema.ts";
 import type { Problem } from "../../../api/problem.ts";
 import type { FieldPath, OffsetRange, RecordDetail, RecordFilter, RecordRow, Tally } from "../../../api/records.ts";
+import type { SchemaIds } from "../../../../client/schemas/schema-ids.ts";
 
 /** In place of a partition in `position`, before a worker has reached a record. */
 export const [LOADING, COMPILING] = [-1, -2];
@@ -70,7 +71,10 @@ export interface Jobs {
   /** A key or value from its JSON. */
   encode: { job: EncoderOptions & { readonly kind: "encode"; readonly text: string }; result: Uint8Array };
   /** A new batch with only this record. */
-  copy: { job: RecordJob & { readonly kind: "copy" }; result: { batch: Uint8Array; key: Uint8Array | null } };
+  copy: {
+    job: RecordJob & { readonly kind: "copy" };
+    result: { batch: Uint8Array; key: Uint8Array | null; schemaIds: SchemaIds };
+  };
 }
 
 export type Job = Jobs[keyof Jobs]["job"];

@@ -19,6 +19,7 @@ import type { Decoder } from "./decoder.ts";
 import type { Jobs } from "./jobs.ts";
 import { OpenBatch, unreadableText } from "./open-batch.ts";
 import { fieldView } from "./views.ts";
+import { addSchemaIds, emptySchemaIds } from "../../../../client/schemas/schema-ids.ts";
 
 const TEXT_BYTES_MAX = 256 * 1024;
 const HEX_BYTES_MAX = 16 * 1024;
@@ -88,5 +89,7 @@ export function copyOf({ record: { key, value, headers }, batch }: Stored): Jobs
   const writer = new RecordBatchWriter();
   const written = headers.map(([name, of]) => ({ key: name ?? Buffer.alloc(0), value: of }));
   writer.add({ key, value, headers: written, timestamp: Date.now() });
-  return { batch: writer.batch({ compression: codecOf(batch) }), key: key && new Uint8Array(key) };
+  const schemaIds = emptySchemaIds();
+  addSchemaIds(schemaIds, { key, value, headers });
+  return { batch: writer.batch({ compression: codecOf(batch) }), key: key && new Uint8Array(key), schemaIds };
 }

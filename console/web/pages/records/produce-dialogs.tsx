@@ -224,6 +224,7 @@ export function ResendDialog(props: WriteDialogProps & { from: InputOf<"records.
     partition: integerOf(partition.trim()),
     partitioner: isSameTopic || partitioner === "" ? undefined : partitioner,
   };
+  const check = useCall("records.checkResend", topicNamed(to.topic) ? { from, topic: to.topic } : null).data;
   const isComplete = to.topic !== "" && isPartition(partition);
   const suggested = (cluster.value?.topics ?? [])
     .filter(
@@ -259,6 +260,11 @@ export function ResendDialog(props: WriteDialogProps & { from: InputOf<"records.
           <option key={name} value={name} />
         ))}
       </datalist>
+      {check?.warnings.map((warning) => (
+        <Notice key={warning} tone="warning">
+          The {warning}.
+        </Notice>
+      ))}
       <PartitionField value={partition} onChange={setPartition} isKept={isSameTopic} />
       {!isSameTopic && to.partition === null && (
         <SelectField
