@@ -6,6 +6,7 @@ import { completionCommand } from "./completion/command.ts";
 import { profilesCommand } from "./profiles/command.ts";
 import { addYesOptions } from "./profiles/protection.ts";
 import { consoleCommand } from "./console/command.ts";
+import { doctorCommand } from "./doctor/command.ts";
 import { encodings } from "../client/consumer/json-line.ts";
 import {
   clientCommand,
@@ -106,6 +107,7 @@ export function program(): Command {
   const commands = [
     upCommand(),
     statusCommand(),
+    doctorCommand(),
     produceCommand(),
     consumeCommand(),
     recordsCommand(),

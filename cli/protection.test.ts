@@ -11,7 +11,7 @@ import { program } from "./program.ts";
 
 /** The commands that only read or add, or whose change loses nothing. The console's dialogs ask themselves. */
 const HARMLESS = {
-  "": ["status", "produce", "consume", "perf", "port-forward", "console"],
+  "": ["status", "produce", "consume", "doctor", "perf", "port-forward", "console"],
   topics: ["list", "show", "create"],
   configs: ["show"],
   groups: ["list", "show"],

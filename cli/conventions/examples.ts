@@ -8,6 +8,8 @@ export const EXAMPLES: readonly string[] = [
   "tidemark up -f cluster.yaml",
   "tidemark status",
   "tidemark status --cluster kafka/events",
+  "tidemark doctor",
+  "tidemark doctor --cluster kafka/events",
   "echo hello | tidemark produce orders",
   "tidemark produce orders orders.txt --key-separator :",
   "tidemark produce orders orders.jsonl --value-schema latest",

@@ -49,7 +49,7 @@ export function kubernetesAccess(cluster: string, options: AccessOptions): Promi
   });
 }
 
-interface FoundCluster {
+export interface FoundCluster {
   readonly kubeconfig: Kubeconfig;
   readonly place: ObjectName;
   /** With the defaults of its security level. */
