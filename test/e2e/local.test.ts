@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import { Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
-import { byKey, LiveSite, linesOf } from "../harness/live-site.ts";
+import { byKey, LiveSite, linesOf, withoutCreationNotice } from "../harness/live-site.ts";
 
 let site: LiveSite;
 
@@ -178,6 +178,8 @@ describe("bad input to a running cluster has one clear answer", () => {
     const long = site.run(["produce", "t", "--data", site.folder], `${"x".repeat(2_000_000)}\n`);
     expect(await long.exit()).toBe(1);
     const tooLarge = String.raw`record batch of 20000\d\d bytes exceeds the limit of 1048588 bytes`;
-    expect(long.err).toMatch(new RegExp(`^tidemark: topic t: ${tooLarge}; 0 records were acked, later`));
+    expect(withoutCreationNotice(long.err)).toMatch(
+      new RegExp(`^tidemark: topic t: ${tooLarge}; 0 records were acked, later`),
+    );
   });
 });
