@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import type { Command, Option } from "commander";
 import { withoutSecrets } from "#base/redaction.ts";
 import { shellWord } from "#base/shell-command.ts";
@@ -23,7 +24,21 @@ const UNDECLARED_CONFLICTS: readonly { command: string; suggested: string; given
 /** What `applyProfile` rejects beside `--profile`. */
 const PROFILE_CONFLICTS = [...TARGET_FLAGS, ...KUBECONFIG_FLAGS];
 
-const QUOTED_COMMAND = /`tidemark ([^`]+)`/g;
+/** Their values are names, which may resemble credentials: OpenShift's contexts are `project/host:6443/user@domain`. */
+const NAME_FLAGS = ["--data", "--cluster", "--context", "--profile"];
+
+/** A value in a suggested command. It may contain backticks and options. */
+const SHELL_QUOTES = /'[^']*'|\\'/g;
+/** Messages put the user's data in double quotes. `excerpt` replaces the end of a long string with dots. */
+const QUOTED_DATA = /"(?:\\.|[^"\\])*(?:"|\.{3})/;
+/** Matches data too, so that a command inside it is skipped. Only a command has the group, with its arguments. */
+const DATA_OR_COMMAND = new RegExp(
+  `${QUOTED_DATA.source}|(?<![^\\s(])\`tidemark ((?:${SHELL_QUOTES.source}|[^\`'\\\\])+)\``,
+  "g",
+);
+
+/** Keeps the length, so that indexes apply to `line`. */
+const withoutValues = (line: string): string => line.replaceAll(SHELL_QUOTES, ({ length }) => "_".repeat(length));
 
 const sourceOf = (command: Command, option: Option): string | undefined =>
   command.getOptionValueSource(option.attributeName());
@@ -55,7 +70,7 @@ function flagsToOmit(command: Command, suggested: Option, clause: string): strin
 
 /** A clause that names both options already says how they relate. */
 function conflictNotes(command: Command, message: string): string[] {
-  const clauses = message.replaceAll(QUOTED_COMMAND, "").split("; ");
+  const clauses = message.replaceAll(DATA_OR_COMMAND, "").split("; ");
   const notes = clauses.flatMap((clause) => {
     const named = flagsIn(clause);
     const suggested = named.flatMap((flag) => optionOf(command, flag) ?? []).filter((one) => !isSet(command, one));
@@ -67,12 +82,19 @@ function conflictNotes(command: Command, message: string): string[] {
   return [...new Set(notes)];
 }
 
+function printableValue(command: Command, option: Option): string {
+  const value: string = command.getOptionValue(option.attributeName());
+  if (NAME_FLAGS.includes(option.long!)) return value;
+  // The user may have given the credentials instead of their file.
+  return option.long!.endsWith("auth-file") && !existsSync(value) ? "FILE" : withoutSecrets(value);
+}
+
 /** Quotes a command, whose arguments are `line`, with the values that `options` have in `command`. */
 function quotedWith(command: Command, line: string, options: readonly Option[]): string {
-  const valueOf = (option: Option): string => shellWord(withoutSecrets(command.getOptionValue(option.attributeName())));
-  const added = options.map((option) => ` ${option.long} ${valueOf(option)}`).join("");
+  const added = options.map((option) => ` ${option.long} ${shellWord(printableValue(command, option))}`).join("");
   // Everything after `--` is an argument.
-  return `\`tidemark ${line.replace(/(?= -- )|$/, () => added)}\``;
+  const end = withoutValues(line).search(/ -- |$/);
+  return `\`tidemark ${line.slice(0, end)}${added}${line.slice(end)}\``;
 }
 
 /** `line` has the arguments of a suggested command. Returns it in backticks, for the cluster of `command`. */
@@ -80,7 +102,7 @@ function addressed(command: Command, line: string): string {
   const unchanged = quotedWith(command, line, []);
   const suggested = commandAt(rootOf(command), line.split(" "));
   const accepted = suggested.commands.length > 0 ? [] : connectionOptionsOf(suggested).map(({ long }) => long!);
-  const written = flagsIn(line);
+  const written = flagsIn(withoutValues(line));
   if (accepted.length === 0 || written.includes("--help")) return unchanged;
 
   // `up` has no connection options, but its data directory selects its cluster.
@@ -105,6 +127,8 @@ function addressed(command: Command, line: string): string {
 
 /** The message, with advice that can be followed from the parsed `command`. */
 export function withFollowableAdvice(command: Command, message: string): string {
-  const completed = message.replaceAll(QUOTED_COMMAND, (_, line: string) => addressed(command, line));
+  const completed = message.replaceAll(DATA_OR_COMMAND, (match, line: string | undefined) =>
+    line === undefined ? match : addressed(command, line),
+  );
   return [completed, ...conflictNotes(command, message)].join("; ");
 }

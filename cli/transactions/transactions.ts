@@ -1,4 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import { withAdmin } from "../client/with-admin.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { endWithReader } from "../terminal/exit.ts";
@@ -138,7 +139,7 @@ async function abortHanging(
     const hint =
       owner === undefined
         ? ""
-        : `; to abort the open transaction of ${owner}, run \`tidemark transactions abort ${owner}\``;
+        : `; to abort the open transaction of ${owner}, run \`${shellCommand(["transactions", "abort", owner])}\``;
     throw new TidemarkError("REFUSED", `no hanging transaction in ${place.topic}-${place.partition}${hint}`);
   }
   for (const one of found) await admin.abortHanging(one);

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { TidemarkError } from "#base/errors.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import { type ScramMechanism, scramMechanismNames, scramMechanisms } from "#contract/users.ts";
 import { saltedPasswordOf, saltFrom } from "#contract/verifier.ts";
 import { describeUserScramCredentials } from "#protocol/apis/50-describe-user-scram-credentials.ts";
@@ -66,7 +67,8 @@ export async function storePassword(
 ): Promise<void> {
   const exists = (await usersOf(client)).some((one) => one.user === user);
   if (exists && isNew) {
-    const says = `user ${user} already exists; to change its password, run \`tidemark users renew ${user}\``;
+    const renewCommand = shellCommand(["users", "renew", user]);
+    const says = `user ${user} already exists; to change its password, run \`${renewCommand}\``;
     throw new TidemarkError("BAD_INPUT", says);
   }
   if (!exists && !isNew) throw noSuchUser(user);
