@@ -8,7 +8,10 @@ const script = bashScript(program());
 
 function completed(line: string): string {
   const words = ["tidemark", ...line.split(" ")].map(quoted);
+  const typed = `tidemark ${line.replaceAll(/ ([:=]) /g, "$1")}`;
   const input = `${script}
+env() { printf '%s\\n' dev arn:aws:a arn:aws:b; }
+COMP_LINE=${quoted(typed)} COMP_POINT=${typed.length}
 COMP_WORDS=(${words.join(" ")}) COMP_CWORD=${words.length - 1}
 _tidemark tidemark ${words.at(-1)} ${words.at(-2)}
 printf %s "\${COMPREPLY[*]}"`;
@@ -32,6 +35,8 @@ test.each([
   ["--prof", "--profile"],
   ["--data groups top", "topics"],
   ["--bootstrap a : 1 topics --data = list cr", "create"],
+  ["--context ", "dev arn:aws:a arn:aws:b"],
+  ["status --context = arn : a", "aws:a aws:b"],
   ["completion ", "bash zsh fish"],
 ])("bash completes `%s` with `%s`", (line, expected) => {
   expect(completed(line)).toBe(expected);

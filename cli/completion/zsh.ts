@@ -21,10 +21,12 @@ _tidemark() {
     [[ $PREFIX == -* ]] && position="$position -"
     _tidemark_lookup "$position"
   fi
-  [[ $kind == contexts ]] && candidates=($(${LIST_CONTEXTS}))
   [[ $kind == profiles ]] && candidates=($(${LIST_PROFILES}))
   if [[ $kind == files ]]; then
     _files
+  elif [[ $kind == contexts ]]; then
+    # _describe would end a name at its first colon.
+    compadd -- $(${LIST_CONTEXTS})
   elif [[ $candidates[1] == *= ]]; then
     _describe tidemark candidates -S ''
   else
