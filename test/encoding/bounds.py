@@ -157,5 +157,9 @@ def holder_of(type_name):
     message.field.add(name="map", number=3, label=Field.LABEL_REPEATED, type_name=".Holder.MapEntry")
     entry = [{"name": "key", "number": 1, "type": Field.TYPE_STRING}, {"name": "value", "number": 2, **typed}]
     message.nested_type.add(name="MapEntry", options={"map_entry": True}, field=entry)
+    # A camelCase FieldMask path gets a warning unless the schema declares its field.
+    masked = message.nested_type.add(name="Masked")
+    for number, name in enumerate(["display_name", "home_u_r_l", "a_b1", "a_b"], 1):
+        masked.field.add(name=name, number=number, type=Field.TYPE_BOOL)
     pool.Add(file)
     return message_factory.GetMessageClass(pool.FindMessageTypeByName("Holder")), file

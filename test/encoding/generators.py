@@ -180,7 +180,7 @@ def fill(random, message, depth):
     if name == "Any":
         return message.Pack(duration_pb2.Duration(seconds=random.randrange(3)))
     if name == "FieldMask":
-        return message.paths.extend(["a.b", "c_d"][: random.randrange(3)])
+        return message.paths.extend(["a.b", "f_x1"][: random.randrange(3)])
     for field in message.DESCRIPTOR.fields if depth < 3 else []:
         for _ in range(random.randrange(3 if field.is_repeated else 2)):
             fill_field(random, message, field, depth + 1)

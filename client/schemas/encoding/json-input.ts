@@ -126,7 +126,7 @@ export function ticksOf(text: string, { digits, hasZone }: { digits: number; has
   return rescaled({ unscaled: nanos, scale: 9 }, digits);
 }
 
-/** Reports a value that the decoders print, and that is therefore accepted, but that other readers may not read. */
+/** Reports an accepted value that consumers may fail to read, or may read as another value than the user meant. */
 export type Warn = (input: JsonInput, problem: string) => void;
 
 export interface EncodeOptions {

@@ -12,7 +12,7 @@ import { WRAPPERS } from "../protobuf/well-known-json.ts";
 import { END_GROUP, LENGTH_DELIMITED, START_GROUP } from "../protobuf/wire-reader.ts";
 import { ByteWriter } from "./byte-writer.ts";
 import { type Encode, JsonInput, type Warn } from "./json-input.ts";
-import { type Context, DECIMAL, scalarBytes, WELL_KNOWN_FIELDS } from "./protobuf-values.ts";
+import { type Context, DECIMAL, scalarBytes, WELL_KNOWN_FIELDS, withBase64Id } from "./protobuf-values.ts";
 
 /** A message takes one step for each field of its type, also if the field is absent. */
 const STEPS_MAX = 16 * VALUES_MAX;
@@ -96,7 +96,7 @@ class Encoder {
       }
       if (oneofs.has(field.oneof)) member.fail(`is in the same oneof as ${oneofs.get(field.oneof)}; set only one`);
       if (field.oneof !== null) oneofs.set(field.oneof, field.name);
-      this.#field(writer, field, member, depth);
+      this.#field(writer, field, withBase64Id(member, type, field, this.#warn), depth);
     }
     return writer.bytes;
   }

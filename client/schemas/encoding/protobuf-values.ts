@@ -3,13 +3,20 @@ import { excerpt } from "#schemas/avro/model.ts";
 import { isJsonArray, isJsonObject, JsonNumber, type JsonValue } from "#schemas/json-text.ts";
 import { dateTimeText } from "../json-values.ts";
 import { NULL_VALUE, SCALAR_TYPES, type ScalarType } from "../protobuf/proto-scalars.ts";
-import type { ProtoTypes } from "../protobuf/proto-types.ts";
+import type { Field, MessageType, ProtoTypes } from "../protobuf/proto-types.ts";
 import { ByteWriter } from "./byte-writer.ts";
 import { JsonInput, ticksOf, twosComplement, type Warn } from "./json-input.ts";
 
 const NANOS_PER_SECOND = 1_000_000_000n;
 const DURATION_SECONDS_MAX = 315_576_000_000;
 const QUOTED_NUMBER = /^-?\d{1,400}(?:\.\d{1,400})?(?:e[+-]?\d{1,9})?$/i;
+
+const OTLP_PACKAGE = "opentelemetry.proto.";
+const HEXADECIMAL_IDS = new Map([
+  ["trace_id", /^[\da-f]{32}$/i],
+  ["span_id", /^[\da-f]{16}$/i],
+  ["parent_span_id", /^[\da-f]{16}$/i],
+]);
 
 export const DECIMAL = "confluent.type.Decimal";
 
@@ -27,6 +34,20 @@ function bytesOf(input: JsonInput): Buffer {
   const bytes = Buffer.from(text, "base64");
   const [given, padded] = [text.replaceAll("-", "+").replaceAll("_", "/"), bytes.toString("base64")];
   return given === padded || given === padded.replaceAll("=", "") ? bytes : input.expected("a base64 string");
+}
+
+/**
+ * OTLP's JSON has trace and span ids in hexadecimal, which is also valid base64. The base64 of a valid id is shorter,
+ * so the length identifies the form. Returns `input`, with such an id in base64.
+ */
+export function withBase64Id(input: JsonInput, message: MessageType, field: Field, warn: Warn): JsonInput {
+  const { json, path } = input;
+  const isHexadecimalId =
+    field.type === SCALAR_TYPES.get("bytes") && typeof json === "string" && HEXADECIMAL_IDS.get(field.name)?.test(json);
+  if (isHexadecimalId !== true) return input;
+  if (message.name.startsWith(OTLP_PACKAGE)) return new JsonInput(Buffer.from(json, "hex").toString("base64"), path);
+  warn(input, "seems to be hexadecimal, but is read as base64; convert it to base64");
+  return input;
 }
 
 const integerWriters = (bits: number): Record<string, Write> => ({
@@ -102,9 +123,16 @@ function durationFields(input: JsonInput): Fields {
   return { seconds: `${sign}${seconds}`, nanos: `${sign}${fraction.padEnd(9, "0")}` };
 }
 
-function fieldMaskFields(input: JsonInput, { types }: Context): Fields {
+/** In Protobuf's JSON mapping, `displayName` means `display_name`. The decoder prints paths as they are stored. */
+function fieldMaskFields(input: JsonInput, { types, warn }: Context): Fields {
   if (isJsonObject(input.json)) return null;
-  const paths = types.maskPathOf(input.string());
+  const paths = input.string().replace(/\w+/g, (name) => {
+    const snakeCase = name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+    if (snakeCase === name || types.declaresField(snakeCase)) return snakeCase;
+    if (types.declaresField(name)) return name;
+    warn(input, 'has a camelCase path, which is stored in snake_case; to keep the path, write {"paths":[…]}');
+    return snakeCase;
+  });
   return { paths: paths === "" ? [] : paths.split(",") };
 }
 

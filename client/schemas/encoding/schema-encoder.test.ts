@@ -119,6 +119,7 @@ describe("Avro", () => {
 });
 
 describe("Protobuf", () => {
+  const OTLP_SPAN = 'syntax = "proto3"; package opentelemetry.proto.trace.v1; message Span { bytes span_id = 1; }';
   const proto3 = (body: string): string => `syntax = "proto3"; package shop; message M { ${body} }`;
 
   test.each([
@@ -131,6 +132,8 @@ describe("Protobuf", () => {
     [proto3("google.protobuf.FieldMask a = 1;"), '{"a":"aB"}', "000a050a03615f62"],
     [proto3("google.protobuf.FieldMask a = 1; int32 aB = 2;"), '{"a":"aB"}', "000a040a026142"],
     [proto3("google.protobuf.Any a = 1;"), '{"a":{}}', "000a00"],
+    [OTLP_SPAN, '{"spanId":"0123456789ABCDEF"}', "000a080123456789abcdef"],
+    [OTLP_SPAN, '{"spanId":"ASNFZ4mrze8="}', "000a080123456789abcdef"],
     [proto3("confluent.type.Decimal a = 1;"), '{"a":{"value":"AQ==","scale":2}}', "000a050a01011802"],
     ["package p; message M { extensions 5; } extend M { optional int32 e = 5; }", '{"[p.e]":0}', "002800"],
   ])("%s has the bytes of other serializers", async (text, json, hex) => {
@@ -143,7 +146,6 @@ describe("Protobuf", () => {
     ["google.protobuf.Struct", '{"x":[null,1,{}]}'],
     ["google.protobuf.Any", '{"@type":"x/shop.M","a":{"@type":"x/Unknown","value":"AA=="}}'],
     ["google.protobuf.FieldMask", '"a_b,c"'],
-    ["google.protobuf.FieldMask", '{"paths":["aB"]}'],
     ["google.protobuf.Timestamp", '{"seconds":253402300800,"nanos":0}'],
     ["map<bool, uint64>", '{"false":18446744073709551615}'],
   ])("%s accepts its decoded form", async (type, value) => {
@@ -155,10 +157,17 @@ describe("Protobuf", () => {
     [proto3("google.protobuf.Timestamp a = 1;"), '{"a":{"nanos":-1}}', "value.a is outside the range of a Timestamp"],
     ["message M { enum E { A = 0; } optional E a = 1; }", '{"a":1}', "value.a is not a value of its closed enum"],
     [proto3("M m = 1;"), `${'{"m":'.repeat(101)}{}${"}".repeat(101)}`, "nested in more than 100 messages"],
-  ])("%s warns about a value that other readers may not read", async (text, json, warning) => {
+    [proto3("google.protobuf.FieldMask a = 1;"), '{"a":"aB"}', "value.a has a camelCase path"],
+    [proto3("bytes span_id = 1;"), '{"spanId":"0123456789ABCDEF"}', "value.spanId seems to be hexadecimal"],
+  ])("%s warns about a value that consumers may misread", async (text, json, warning) => {
     const { hex, warnings } = await codec("Protobuf", [text]);
     hex(json);
     expect(warnings).toEqual([expect.stringContaining(warning)]);
+  });
+
+  test("a camelCase FieldMask path is decoded as a string, as in older exports", async () => {
+    const { decoded } = await codec("Protobuf", [proto3("google.protobuf.FieldMask a = 1;")]);
+    expect(await decoded('{"a":{"paths":["aB"]}}')).toMatchObject({ json: '{"a":"aB"}' });
   });
 
   test("a nested message is selected by its name", async () => {

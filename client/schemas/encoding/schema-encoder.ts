@@ -25,7 +25,7 @@ export interface EncoderOptions {
   readonly message: string | null;
   /** Whether `--avro-json` is set. If this is omitted, errors do not suggest that option. */
   readonly isAvroJson?: boolean;
-  /** Called once for each kind of value that is encoded although other readers may not read it. */
+  /** Called once for each kind of warning. */
   readonly warn?: (message: string) => void;
 }
 

@@ -31,7 +31,7 @@ export class MessageDecoder {
 
   #message(type: MessageType, occurrences: readonly Span[], depth: number): void {
     const fields = this.#wire.fieldsOf(occurrences, depth);
-    const single = SINGLE_VALUE_JSON.get(type.name)?.(this.#wire, fields, this.#types) ?? null;
+    const single = SINGLE_VALUE_JSON.get(type.name)?.(this.#wire, fields) ?? null;
     if (single !== null) return this.#json.write(single);
     if (WRAPPERS.has(type.name)) return this.#field(type.fields.get(1)!, fields.get(1) ?? ABSENT, depth);
     if (type.name === VALUE) {

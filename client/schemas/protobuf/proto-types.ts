@@ -89,15 +89,9 @@ export class ProtoTypes {
     return this.#parent?.get(name) ?? this.#types.get(name);
   }
 
-  /**
-   * The path that a FieldMask's JSON means: `displayName` is `display_name`. Protobuf's JSON mapping cannot express a
-   * field that is declared as `displayName`, so such a name stays unless the files also declare `display_name`.
-   */
-  maskPathOf(json: string): string {
-    return json.replace(/\w+/g, (name) => {
-      const snakeCase = name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-      return this.#fieldNames.has(name) && !this.#fieldNames.has(snakeCase) ? name : snakeCase;
-    });
+  /** Whether any message of the files has a field with this name. */
+  declaresField(name: string): boolean {
+    return this.#fieldNames.has(name);
   }
 
   /** @param key  The extension's name in Protobuf's JSON mapping, such as `[shop.note]`. */

@@ -1,5 +1,4 @@
 import { dateTimeText, decimalJson } from "../json-values.ts";
-import type { ProtoTypes } from "./proto-types.ts";
 import type { WireFields, WireReader } from "./wire-reader.ts";
 
 const NANOS_PER_SECOND = 1_000_000_000n;
@@ -23,20 +22,14 @@ function durationJson(wire: WireReader, fields: WireFields): string {
   return `"${nanos < 0n ? "-" : ""}${trimmed(`${digits.slice(0, -9)}.${digits.slice(-9)}`)}s"`;
 }
 
-/** Null if the string would be encoded as other paths. */
-function fieldMaskJson(wire: WireReader, fields: WireFields, types: ProtoTypes): string | null {
-  const paths = (fields.get(1) ?? []).map((span) => wire.bytesOf(span).toString());
-  const isAmbiguous = paths.some((path) => path.includes(",") || types.maskPathOf(path) !== path);
-  return isAmbiguous ? null : JSON.stringify(paths.join(","));
-}
+const fieldMaskJson = (wire: WireReader, fields: WireFields): string =>
+  JSON.stringify((fields.get(1) ?? []).map((span) => wire.bytesOf(span).toString()).join(","));
 
 const confluentDecimalJson = (wire: WireReader, fields: WireFields): string =>
   decimalJson(wire.bytesOf(fields.get(1)?.at(-1)), Number(BigInt.asIntN(32, wire.integerOf(fields.get(3)?.at(-1)))));
 
-type SingleValueJson = (wire: WireReader, fields: WireFields, types: ProtoTypes) => string | null;
-
 /** Messages that are written as one string or number. If the function returns null, they are written as objects. */
-export const SINGLE_VALUE_JSON: ReadonlyMap<string, SingleValueJson> = new Map<string, SingleValueJson>([
+export const SINGLE_VALUE_JSON: ReadonlyMap<string, (wire: WireReader, fields: WireFields) => string | null> = new Map([
   ["google.protobuf.Timestamp", timestampJson],
   ["google.protobuf.Duration", durationJson],
   ["google.protobuf.FieldMask", fieldMaskJson],
