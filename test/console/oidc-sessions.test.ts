@@ -137,12 +137,23 @@ describe("a login attempt", () => {
     expect(issuer.rejectedMethodCount).toBe(rejections);
   });
 
+  test("keeps the client's method after an error in the callback's query", async () => {
+    issuer.registeredMethod = "post";
+    const client = await start();
+    const response = await attempt(client);
+    expect((await client.login({ ...response, query: `${response.query}&error=invalid_client` })).status).toBe(403);
+    expect((await client.login(await attempt(client))).status).toBe(200);
+    expect(issuer.rejectedMethodCount).toBe(0);
+  });
+
   test("names a wrong client secret, and uses the corrected one without a restart", async () => {
     let secret = "mistyped";
     const client = await start({ clientSecret: () => secret });
     expect(messageOf(await client.login(await attempt(client)))).toMatch(/invalid_client.*clientSecret/);
     secret = CLIENT.secret;
+    issuer.registeredMethod = "post";
     expect((await client.login(await attempt(client))).status).toBe(200);
+    expect(issuer.rejectedMethodCount).toBe(0);
   });
 
   test("names an unknown CA, and an issuer that is down until it is back", async () => {

@@ -17,6 +17,8 @@ export interface MethodPreference {
 
 /** RFC 6749, 5.2. Some issuers send the status without an error code. */
 function isClientRejected(error: unknown): boolean {
+  // This error is from the callback's query, which anyone can write.
+  if (error instanceof openid.AuthorizationResponseError) return false;
   const code = oauthErrorIn(error);
   if (code !== null) return code === "invalid_client" || code === "unauthorized_client";
   return isObject(error) && error["cause"] instanceof Response && error["cause"].status === 401;
@@ -47,9 +49,13 @@ export class TokenEndpoint {
       return await grant(this.#configured(METHODS[first](secret)));
     } catch (error) {
       if (second === undefined || !isClientRejected(error)) throw error;
-      // Also if the retry fails: the rejected request may have used up the authorization code.
+      const response = await grant(this.#configured(METHODS[second](secret))).catch((retryError: unknown) => {
+        // The issuer has accepted the client, but the rejected request has used up the authorization code.
+        if (oauthErrorIn(retryError) === "invalid_grant") this.#preference.method = second;
+        throw error;
+      });
       this.#preference.method = second;
-      return await grant(this.#configured(METHODS[second](secret))).catch(() => Promise.reject(error));
+      return response;
     }
   }
 
