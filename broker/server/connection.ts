@@ -276,8 +276,11 @@ export class Connection extends ConnectionIdentity implements RequestOwner {
   /** Returns false when the request has to wait for memory or for a time slice. It is then decoded again. */
   #dispatch(start: RequestStart, frame: { reader: Reader; isOwn: boolean; startedAtMs: number }): false | void {
     const { apiKey: key, apiVersion: version } = start;
-    if (this.session?.admits(key) === false)
-      return this.#refuse("request received before authentication", { key, version });
+    if (this.session?.admits(key) === false) {
+      const { principal } = this.session;
+      if (principal === null) return this.#refuse("request received before authentication", { key, version });
+      return this.#refuse("SASL session has expired, or its password was revoked", { principal, key, version });
+    }
     const handler = this.#shared.handlers.get(key);
     if (handler === undefined) return this.#refuse("request with an unknown API key", { key, version });
     if (version < handler.served.min || version > handler.served.max) {

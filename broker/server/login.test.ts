@@ -250,7 +250,7 @@ describe("a client with a token", () => {
     setPassword("alice", "secret");
   });
 
-  test("is served until the token ends", async () => {
+  test("is served until the token expires, which the log gives as the reason", async () => {
     const [client, answer] = await begin(`n,,\x01auth=Bearer ${tokenOf("billing")}\x01\x01`);
     expect(answer).toMatchObject({ errorCode: 0, sessionLifetimeMs: 100_000 });
     await broker.clock.advance(99_000);
@@ -258,6 +258,8 @@ describe("a client with a token", () => {
     await broker.clock.advance(1000);
     void client.request(metadata, 12, METADATA_REQUEST);
     await client.closed();
+    const message = expect.stringContaining("SASL session has expired");
+    expect(broker.lines).toMatchObject([{ message, fields: { principal: "User:billing" } }]);
   });
 
   test.each([
