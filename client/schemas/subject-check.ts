@@ -1,3 +1,4 @@
+import { within } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { RegistryRequest } from "#contract/registry.ts";
 import type { KafkaClient } from "../kafka-client.ts";
@@ -10,6 +11,8 @@ import type { SchemaIds } from "./schema-ids.ts";
 import { RECORD_PARTS, type RecordPart } from "./wire-format.ts";
 
 const NAMED_IDS_MAX = 5;
+/** Records without a schema do not depend on the registry, so its outage must not delay them for long. */
+export const SUBJECT_TIMEOUT_MS = 5000;
 
 export interface SubjectTarget {
   readonly topic: string;
@@ -52,7 +55,9 @@ async function hasSubject(subject: string, { kafka, external }: SubjectTarget): 
   if (external !== null) return externalCatalog({ settings: external, clock: kafka.clock }).hasSubject(subject);
   if (!hasBuiltInRegistry(kafka)) return false;
   const registry = new BuiltInRegistry(kafka);
-  return registry.hasSubject(subject).finally(() => registry.close());
+  const exists = await within(kafka.clock, SUBJECT_TIMEOUT_MS, registry.hasSubject(subject));
+  registry.close();
+  return exists ?? false;
 }
 
 /** @param missing  Loses the ids that the subject has. */
