@@ -1,5 +1,6 @@
 import { isTidemarkError } from "#base/errors.ts";
 import { intendedName } from "#base/nearest.ts";
+import { shellWord } from "#base/shell-command.ts";
 import type { BrokerAccess } from "../../client/access.ts";
 import { AdminClient } from "../../client/admin/admin-client.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
@@ -55,5 +56,6 @@ export async function warnIfCreatedByMistake(
   const others = names.filter((other) => other !== name);
   const intended = intendedName(name, others);
   if (intended === null) return;
-  warn(`warning: this command uses ${kind} ${name}; if you meant ${intended}, undo this with \`tidemark ${undo}\``);
+  const command = `tidemark ${undo} ${shellWord(name)}`;
+  warn(`warning: this command uses ${kind} ${name}; if you meant ${intended}, undo this with \`${command}\``);
 }

@@ -93,7 +93,9 @@ test("the preview warns of records without a schema id if the target has a subje
 });
 
 test("produce says that it has created a topic, and names the topic that was probably meant", async () => {
-  expect((await run("produce sourec", "x\n")).err).toMatch(/sourec did not exist, .*\n.*if you meant source,/);
+  expect((await run("produce sourec", "x\n")).err).toMatch(
+    /sourec did not exist, .*\n.*if you meant source, .*topics delete sourec /,
+  );
   expect((await run("produce sourec", "x\n")).err).toBe("");
 });
 
