@@ -24,7 +24,6 @@ import { ProcessTls } from "#adapters/tls/process-tls.ts";
 import { ThreadCompactor } from "#adapters/thread-compactor.ts";
 import { ThreadSchemaWorker } from "#adapters/thread-schema-worker.ts";
 import { assert } from "#base/assert.ts";
-import { sleep } from "#base/clock.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
 import { effectiveBrokerConfig, NO_BROKER_CONFIG } from "#contract/config-values.ts";
@@ -41,11 +40,10 @@ import type { Tokens } from "#ports/tokens.ts";
 import { eventLoopBusyMs, eventLoopCpuMs, eventLoopDemand } from "#adapters/event-loop.ts";
 import { slabPoolFor } from "../quotas/request-memory.ts";
 import type { CommonOptions } from "./options.ts";
+import { stopServing } from "./stop-serving.ts";
 
 /** How long a shutdown waits for HTTP API requests in flight. */
 const API_GRACE_MS = 5000;
-/** A TLS listener stays open until its clients have read their last responses, which a stalled client never does. */
-const CLIENT_CLOSE_MS_MAX = 1000;
 
 const COMPACTION_THREAD = new URL("../compaction-thread.ts", import.meta.url);
 const SCHEMA_THREAD = new URL("../schema-thread.ts", import.meta.url);
@@ -349,11 +347,7 @@ function stopOnSignals(
     isStopping = true;
     logger.info("stopping", { signal });
     void stopApi()
-      .then(async () => {
-        const closed = Promise.all(kafka.map((one) => one.close()));
-        await broker.stop();
-        await Promise.race([closed, sleep(nodeClock, CLIENT_CLOSE_MS_MAX)]);
-      })
+      .then(() => stopServing(broker, kafka, nodeClock))
       .then(() => http.close())
       .then(
         () => process.exit(EXIT.cleanStop),

@@ -51,6 +51,16 @@ describe("over real logs", () => {
     ]);
   });
 
+  test("DescribeProducers rejects an invalid topic name, and describes an internal topic", async () => {
+    await alone.stop();
+    alone = new Alone(new MemoryDisk(), { hasGroups: true });
+    await alone.start(1);
+    const names = ["", "a/b", "unknown", "__consumer_offsets"];
+    const asked = names.map((name) => ({ name, partitionIndexes: [0 as PartitionIndex] }));
+    const { topics } = await alone.client.request(describeProducers, 0, { topics: asked });
+    expect(topics.map(({ partitions }) => partitions[0]?.errorCode)).toEqual([17, 17, 3, 0]);
+  });
+
   test("after a stop and a start all is still there, duplicates are known, and reads come from disk", async () => {
     await alone.produce(["kept"], session(0));
     await alone.stop();
