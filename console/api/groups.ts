@@ -89,6 +89,8 @@ export interface GroupDetail extends GroupSummary {
   readonly blocker: { readonly transactionalId: string; readonly startMs: number | null } | null;
   /** A topic whose next records are not known, because the viewer may not read it. */
   readonly unreadableTopic: string | null;
+  /** As configured, so it may not exist. Null if the group has none, or the viewer may not describe its configs. */
+  readonly deadLetterTopic: string | null;
   readonly mayReset: boolean;
   readonly mayDelete: boolean;
 }

@@ -56,7 +56,10 @@ beforeAll(async () => {
   const compaction = { "cleanup.policy": "compact", "segment.bytes": "2048", "min.cleanable.dirty.ratio": "0.01" };
   const topics = {
     ...Object.fromEntries(
-      ["odd", "copies", "live", "avro", "ledger", "aging", "growing", "fields"].map((name) => [name, single]),
+      ["odd", "copies", "live", "avro", "ledger", "aging", "growing", "fields", "dlq.orders"].map((name) => [
+        name,
+        single,
+      ]),
     ),
     orders: { partitions: 3, replicationFactor: 1 },
     large: { ...single, config: { "max.message.bytes": "60000000" } },
@@ -558,4 +561,15 @@ describe("on the server", () => {
     await expect(read("absent")).rejects.toThrow("topic absent does not exist");
     expect([...(await site.admin.cluster(null)).topics.keys()]).not.toContain("absent");
   });
+});
+
+test("a dead letter links to its source record and to its share group", async () => {
+  const source = { topic: "orders", partition: "1", offset: "3", group: MARKUP };
+  const headers = Object.fromEntries(Object.entries(source).map(([name, text]) => [`__dlq.errors.${name}`, text]));
+  await site.write("dlq.orders", [{ value: null, headers }]);
+  const page = await browser.open(running, { path: "topics/dlq.orders?record=0:0" });
+  const group = panel(page).getByRole("link", { name: MARKUP });
+  expect(await group.getAttribute("href")).toBe(`/groups/${encodeURIComponent(MARKUP)}`);
+  await panel(page).getByRole("link", { name: "orders-1, offset 3" }).click();
+  await expectText(panel(page), "order-7");
 });

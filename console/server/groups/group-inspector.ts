@@ -1,6 +1,7 @@
 import { isTidemarkError } from "#base/errors.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
+import { configsOf } from "../../../client/admin/config-requests.ts";
 import { GroupAdmin, type GroupOffset, type GroupView } from "../../../client/admin/group-admin.ts";
 import { ownerOf } from "../../../client/admin/hanging-transactions.ts";
 import { partitionLag } from "../../../client/admin/partition-lag.ts";
@@ -83,10 +84,17 @@ class GroupInspector {
 
   async describe(id: string): Promise<GroupDetail> {
     const found = await this.#inspect(id, { type: this.#tracked.get(id)?.type, budget: PAGE_BUDGET });
-    const detail = { ...found.detail, uncommitted: await uncommittedOf(this.#viewer, found) };
+    const deadLetterTopic =
+      found.detail.type === "share" ? await this.#deadLetterTopic(id).catch(nullIfExpected) : null;
+    const detail = { ...found.detail, deadLetterTopic, uncommitted: await uncommittedOf(this.#viewer, found) };
     if (detail.cause !== "blocked") return detail;
     const log = found.logs.get(topicPartitionKey(detail.focus!.partition))!;
     return { ...detail, blocker: await this.#blockerOf(log).catch(nullIfExpected) };
+  }
+
+  async #deadLetterTopic(id: string): Promise<string | null> {
+    const configs = await configsOf(this.#viewer.admin, { kind: "group", name: id });
+    return configs.find(({ name }) => name === "errors.deadletterqueue.topic.name")?.value || null;
   }
 
   async #blockerOf(log: PartitionLog): Promise<GroupDetail["blocker"]> {
@@ -160,7 +168,7 @@ async function inspect({ admin }: Viewer, inspection: Inspection) {
   const partitions = partitionsOf(inspection, { places: places.sort(byTopicAndNumber), logs, scans });
   const { kind: type, state, protocolType, protocol: assignor, authorizedOperations } = group;
   const facts = { state, protocolType, memberCount: group.members.length, partitions };
-  const detail: Omit<GroupDetail, "uncommitted"> = {
+  const detail: Omit<GroupDetail, "uncommitted" | "deadLetterTopic"> = {
     ...facts,
     ...lagCauseOf({ ...facts, hasStandaloneConsumers: progress.hasStandaloneConsumers }),
     ...totalsOf(partitions, atMs),

@@ -25,6 +25,7 @@ function sentenceOf(partitions: readonly GroupPartition[], { trend, ...fields }:
     ...{ atMs: 125_000, lagRecords: 12_390, lagMs: 120_000, memberCount: 1, members: [], partitions },
     ...{ blocker: null, unreadableTopic: null, mayReset: true, mayDelete: true, hasStandaloneConsumers: false },
     uncommitted: { partitionCount: 0, records: 0 },
+    deadLetterTopic: null,
     ...fields,
   };
   const context = { trend: trend ?? null, timeText: (atMs: number) => `T${atMs}` };

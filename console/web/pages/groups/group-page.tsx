@@ -132,7 +132,7 @@ function UncommittedNotice({ partitionCount, records }: GroupDetail["uncommitted
 }
 
 function Overview({ group, open }: PartProps): VNode {
-  const { lagRecords, lagMs } = group;
+  const { lagRecords, lagMs, deadLetterTopic } = group;
   const atLeast = group.partitions.some(({ condition }) => condition === "unavailable") ? "At least " : "";
   const facts = [
     ["Lag", lagRecords === null ? <Unknown /> : atLeast + counted(lagRecords, "record")],
@@ -141,6 +141,9 @@ function Overview({ group, open }: PartProps): VNode {
     ["State", group.state],
     ["Members", exact(group.memberCount)],
     ["Assignor", group.assignor === "" ? <Unknown /> : <Name text={group.assignor} />],
+    ...(deadLetterTopic === null
+      ? []
+      : [["Dead-letter topic", <Name text={deadLetterTopic} href={paths.topic(deadLetterTopic)} />] as const]),
   ] as const;
   return (
     <>

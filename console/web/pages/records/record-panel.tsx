@@ -1,6 +1,7 @@
 import { ChevronDown, ChevronUp, ListFilter, Send } from "lucide-preact";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
+import { deadLetterSource } from "../../../api/dead-letter.ts";
 import { exact } from "../../../api/format.ts";
 import { COLUMNS_MAX, type FieldPath, type RecordDetail, type RecordPosition } from "../../../api/records.ts";
 import { setParameters } from "../../lib/location.ts";
@@ -83,6 +84,16 @@ function Headers({
   );
 }
 
+function deadLetterFacts(record: RecordDetail): (readonly [label: string, value: VNode])[] {
+  const source = deadLetterSource(record);
+  if (source === null) return [];
+  const { topic, partition, offset, group } = source;
+  return [
+    ["Source record", <Name text={`${topic}-${partition}, offset ${offset}`} href={paths.record(source)} />],
+    ...(group === null ? [] : [["Share group", <Name text={group} href={paths.group(group)} />] as const]),
+  ];
+}
+
 function Details({ record, view }: { record: RecordDetail; view: View }): VNode {
   const { partition, offset, timestampMs, transaction } = record;
   const address = { topic: view.query.topic, partition, offset };
@@ -96,6 +107,7 @@ function Details({ record, view }: { record: RecordDetail; view: View }): VNode 
           [record.isLogAppendTime ? "Log append time" : "Create time", time],
           ["Compression", record.compression],
           ...(transaction === "committed" ? [["Transaction", "committed"] as const] : []),
+          ...deadLetterFacts(record),
         ]}
       />
       <FieldSection field={record.key} part={{ ...address, part: "key" }} actions={actions} />
