@@ -21,6 +21,9 @@ interface ClusterStatus {
   };
 }
 
+export const isStale = ({ lastHeartbeatTime }: ClusterStatus, nowMs: number): boolean =>
+  lastHeartbeatTime !== undefined && nowMs - Date.parse(lastHeartbeatTime) > STALE_AFTER_MS;
+
 /** `tidemark status --cluster`: prints the status that the operator wrote last. */
 export function kubernetesStatus(cluster: string, options: KubeconfigOptions & { output: Output }): Promise<void> {
   return withCluster(cluster, options, async ({ place, resource: { status = {} } }) => {
@@ -33,10 +36,9 @@ export function clusterReport(name: string, reported: ClusterStatus, nowMs: numb
   const { conditions = [], lastHeartbeatTime, pendingTopicDeletions } = reported;
   if (conditions.length === 0) return `Cluster ${name} has no status; is the operator running?`;
   const rows = conditions.map(({ type, status, reason, message }) => [type, status, reason, message]);
-  const isStale = lastHeartbeatTime !== undefined && nowMs - Date.parse(lastHeartbeatTime) > STALE_AFTER_MS;
   const lines = [
     `Cluster ${name}, as the operator last reported it`,
-    ...(isStale
+    ...(isStale(reported, nowMs)
       ? [
           `this status is stale: it was last confirmed at ${lastHeartbeatTime}; is the operator running?`,
           `without the operator, ${CONTROLLER_OUTAGE_EFFECT}`,

@@ -9,10 +9,12 @@ import {
 } from "../terminal/command-options.ts";
 
 export function doctorCommand(): Command {
-  return withOutput(new Command("doctor"))
+  const command = new Command("doctor");
+  return withOutput(command)
     .summary("check whether a running cluster is ready for production")
-    .description("Changes nothing. Exits with 3 if it finds a problem.")
+    .description("Changes nothing. Exits with 3 if a check fails, or else with 4 if a check could not run.")
     .addOption(dataOption())
+    .on("option:data", () => command.setOptionValue("isDataNamed", true))
     .addOption(clusterOption().conflicts("data"))
     .option("--command-config <file>", "Kafka client properties file (default: the administrator's credentials)")
     .addOption(kubeconfigOption())

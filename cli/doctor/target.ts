@@ -1,3 +1,4 @@
+import { TidemarkError } from "#base/errors.ts";
 import { type ClientOptions, rejectKubernetesOptions } from "../client/broker-access.ts";
 import type { FoundCluster } from "../client/kubernetes/kubernetes-access.ts";
 
@@ -14,6 +15,10 @@ export async function withTarget<T>(options: ClientOptions, use: (target: Target
   const { cluster, kubeconfig: file = null, context = null, data } = options;
   if (cluster === undefined) {
     rejectKubernetesOptions(options);
+    // The file may be for another cluster than that of the default data directory.
+    if (options.commandConfig !== undefined && options.isDataNamed !== true) {
+      throw new TidemarkError("BAD_INPUT", "--command-config requires --data or --cluster");
+    }
     return use({ kind: "local", data });
   }
   const { withCluster } = await import("../client/kubernetes/kubernetes-access.ts");

@@ -5,8 +5,10 @@ import { withoutControls } from "#base/printable.ts";
 export const FAILED = 1;
 /** The command was called wrongly. */
 export const USAGE = 2;
-/** `tidemark schemas` has found an incompatible schema, `mirror check` a blocker, or `mirror verify` a difference. */
+/** A check has found a problem: `schemas check`, `mirror check`, `mirror verify` or `doctor`. */
 export const INCOMPATIBLE = 3;
+/** `tidemark doctor` has found no failure, but could not run every check. */
+export const INCOMPLETE = 4;
 /** Broken off by ctrl-C. */
 export const INTERRUPTED = 130;
 /** A bug of ours. */

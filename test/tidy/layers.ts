@@ -205,6 +205,21 @@ const cli: readonly Layer[] = [
     hint: "the command selects two clusters, and mirror/ does the rest",
   },
   ...["cli/access", "cli/brokers", "cli/groups", "cli/schemas", "cli/set-aside", "cli/transactions"].map(commandLayer),
+  {
+    path: "cli/doctor",
+    may: [
+      "common",
+      "client",
+      "cli",
+      "operator/adapters/kubernetes",
+      "operator/ports",
+      "operator/resources",
+      "operator/specs",
+      // A local backup is judged by the rule of the condition BackupReady.
+      "operator/reconcilers/cluster/status/backup-status",
+    ],
+    hint: "the checks read resources and ask brokers, and change nothing",
+  },
   { path: "cli/reassign", may: [...commands, "common/planner"], hint: commandHint },
   {
     path: "cli",

@@ -26,7 +26,7 @@ const restorableTime = (timeMs: number): string => timestamp(Math.ceil(timeMs / 
 const storedOf = ({ status }: ClusterResource): BackupStatusField | undefined =>
   status?.["backup"] as BackupStatusField | undefined;
 
-function progressState(
+export function progressState(
   { settings, conflict }: BackupStatus,
   { window, ageMs, failure, verificationFailure, expiryFailure }: BackupProgress,
   { isRestoring }: { isRestoring: boolean },

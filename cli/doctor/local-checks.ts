@@ -1,0 +1,138 @@
+import { instantText } from "#base/instant.ts";
+import { isUnderReplicated } from "#contract/assignments.ts";
+import { partitionDamageOf } from "#contract/partition-damage.ts";
+import { FULL_FACTOR } from "#contract/size-defaults.ts";
+import { topicHealth } from "../../client/admin/topic-health.ts";
+import { progressState } from "../../operator/reconcilers/cluster/status/backup-status.ts";
+import { CONTROLLER_OUTAGE_EFFECT } from "../terminal/controller-outage.ts";
+import { counted, namesText, spanText } from "../terminal/units.ts";
+import {
+  BACKUP_FAILS,
+  CERTIFICATE_FAILS,
+  disk,
+  HEALING_SETTING,
+  healingIsOff,
+  minIsr,
+  NO_BACKUP,
+  REDUCED_REDUNDANCY,
+  topicNames,
+} from "./broker-checks.ts";
+import { type Checks, type Findings, failed, known, Unknown, warning } from "./check.ts";
+import type { LocalFacts } from "./local-facts.ts";
+
+const SEE_STATUS = "Run `tidemark status` for the cause and the next step.";
+/** The threshold of the alert TidemarkCertificateEnds. `tidemark up` renews a certificate before that. */
+const CERTIFICATE_MS_MIN = 21 * 86_400_000;
+
+function* health({ status, brokerCount }: LocalFacts): Findings {
+  if (status instanceof Unknown || status.condition !== "active") {
+    const state = status instanceof Unknown ? "does not respond" : `is ${status.condition}`;
+    yield failed(`The controller ${state}.`, `Without it, ${CONTROLLER_OUTAGE_EFFECT}.`, SEE_STATUS);
+    return "";
+  }
+  const serving = status.brokers.filter(({ isFenced, demotion }) => !isFenced && demotion === undefined).length;
+  if (serving < brokerCount) {
+    const message = `Only ${serving} of ${counted(brokerCount, "broker")} can lead partitions.`;
+    yield failed(message, REDUCED_REDUNDANCY, SEE_STATUS);
+  }
+  const byTopic = Map.groupBy(status.partitions, ({ topicId }) => topicId);
+  const unhealthy = status.topics.flatMap(({ topicId, name }) => {
+    const rows = (byTopic.get(topicId) ?? []).map((row) => ({ ...row, isUnderReplicated: isUnderReplicated(row) }));
+    const damaged = rows.flatMap((row) => partitionDamageOf(row) ?? []);
+    const state = topicHealth(rows, damaged);
+    return state === "healthy" ? [] : `${name} (${state})`;
+  });
+  if (unhealthy.length > 0) yield failed(`Unhealthy topics: ${namesText(unhealthy)}.`, REDUCED_REDUNDANCY, SEE_STATUS);
+  return "Every broker is up, and every replica is in sync.";
+}
+
+function* spareBroker({ status, brokerCount }: LocalFacts): Findings {
+  const { partitions, healing } = known(status);
+  const factor = partitions.reduce(
+    (most, row) => Math.max(most, row.replicas.length - row.removing.length),
+    FULL_FACTOR,
+  );
+  if (brokerCount <= factor) {
+    yield warning(
+      `The cluster has ${counted(brokerCount, "broker")}, and no spare one for ${factor} replicas.`,
+      "The replicas of a broker that stays down cannot be re-created.",
+      `Restart with \`tidemark up --brokers ${factor + 1}\`.`,
+    );
+  }
+  if (healing === undefined) throw new Unknown("the controller does not report whether healing is on");
+  if (healing.afterMs === null) yield healingIsOff(`Run \`tidemark configs set --broker all ${HEALING_SETTING}\`.`);
+  return `${brokerCount} brokers for at most ${factor} replicas.`;
+}
+
+function* syncing({ topics }: LocalFacts): Findings {
+  const unsynced = known(topics).filter(({ isSynced }) => !isSynced);
+  if (unsynced.length > 0) {
+    yield failed(
+      `Records are acknowledged before they are synced in ${topicNames(unsynced)}.`,
+      "All replicas are on this machine, so a power loss can lose acknowledged records.",
+      "Run `tidemark configs set --broker all log.flush.interval.messages=1`, and unset flush.messages on topics.",
+    );
+  }
+  return known(topics).length === 0 ? "There are no topics yet." : "Every topic is synced.";
+}
+
+function* security({ identity, certificate }: LocalFacts): Findings {
+  const { security: required, listeners } = known(identity);
+  const missing = [
+    ...(certificate === null ? ["TLS"] : []),
+    ...(required === undefined ? ["authentication"] : []),
+    ...(required?.authorization?.mode === "Enforce" ? [] : ["ACL authorization"]),
+  ];
+  if (missing.length > 0) {
+    const isLoopbackOnly = listeners === undefined;
+    const clients = isLoopbackOnly ? "Every user of this machine" : "Every client that reaches a listener";
+    yield (isLoopbackOnly ? warning : failed)(
+      `Not enforced: ${missing.join(", ")}.`,
+      missing.join() === "TLS" ? "Records are sent in plaintext." : `${clients} may be able to read and delete topics.`,
+      "Restart with `tidemark up --secure`, or with security: Secure in the file of -f.",
+    );
+  }
+  return "Clients need TLS and authentication, and ACLs are enforced.";
+}
+
+function* certificates({ certificate, nowMs }: LocalFacts): Findings {
+  if (certificate === null) return "The cluster uses no TLS.";
+  const fix = "Restart `tidemark up`, which renews the certificate.";
+  if (typeof certificate === "string") {
+    yield failed(`The certificate is unusable: ${certificate}.`, CERTIFICATE_FAILS, fix);
+    return "";
+  }
+  const expiry = `The certificate expires at ${instantText(certificate.validToMs)}.`;
+  if (certificate.validToMs - nowMs < CERTIFICATE_MS_MIN) yield failed(expiry, CERTIFICATE_FAILS, fix);
+  return expiry;
+}
+
+function* backup({ status }: LocalFacts): Findings {
+  const { backup: running, condition } = known(status);
+  if (condition !== "active") throw new Unknown(`the controller is ${condition}`);
+  if (running === undefined) {
+    yield failed("Backup is off.", NO_BACKUP, "Restart with `tidemark up --store URL --backup`.");
+    return "";
+  }
+  const { waiting, progress } = running;
+  if (waiting !== null) yield failed(`Backup is not running: ${waiting.message}.`, NO_BACKUP, SEE_STATUS);
+  if (progress === null) throw new Unknown("no broker has reported the backup's progress yet");
+  const state = progressState(running, progress, { isRestoring: false });
+  if (state.status === "False") yield failed(state.message, BACKUP_FAILS, SEE_STATUS);
+  return `The backup's age is ${spanText(progress.ageMs / 1000)}.`;
+}
+
+export const LOCAL_CHECKS: Checks<LocalFacts> = {
+  health,
+  "spare-broker": spareBroker,
+  "min-isr": (facts) => minIsr(facts, facts.brokerCount),
+  syncing,
+  security,
+  certificates,
+  backup,
+  disk: (facts) =>
+    disk(facts, {
+      brokerCount: facts.brokerCount,
+      fix: "Free space on the data directory's disk, or lower retention.ms or retention.bytes.",
+    }),
+};
