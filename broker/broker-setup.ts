@@ -1,4 +1,5 @@
 import type { Clock } from "#base/clock.ts";
+import type { CpuProfiler } from "#ports/cpu-profiler.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
@@ -40,6 +41,8 @@ export interface BrokerPorts {
   readonly eventLoopCpuMs?: () => number;
   /** If omitted, fetches are never moderated. */
   readonly eventLoopDemand?: () => CpuDemand;
+  /** If omitted, requests for a CPU profile are rejected. */
+  readonly cpuProfiler?: CpuProfiler;
   /** Loads the keys that verify tokens. If omitted, only keys that are inline in the settings are used. */
   readonly readKeys?: ReadKeys;
   /** If omitted, the broker has no tiered storage. The broker closes the store when it stops. */

@@ -313,6 +313,7 @@ export class RunningBroker {
       heapLimitBytes: setup.heapLimitBytes,
       relieveMemory: ports.relieveMemory,
       eventLoopDemand: ports.eventLoopDemand,
+      cpuProfiler: ports.cpuProfiler,
       slabs: ports.slabs,
     };
   }

@@ -1,4 +1,5 @@
 import type { Clock } from "#base/clock.ts";
+import type { CpuProfiler } from "#ports/cpu-profiler.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
@@ -65,5 +66,6 @@ export interface BrokerParts {
   readonly relieveMemory?: (() => void) | undefined;
   /** See `BrokerPorts.eventLoopDemand`. */
   readonly eventLoopDemand?: (() => CpuDemand) | undefined;
+  readonly cpuProfiler?: CpuProfiler | undefined;
   readonly slabs?: SlabPool | undefined;
 }

@@ -1,4 +1,5 @@
 import { AttemptSeries } from "#base/attempt-series.ts";
+import type { CpuProfiler } from "#ports/cpu-profiler.ts";
 import type { Clock } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
@@ -67,6 +68,7 @@ export class BrokerContext {
   /** Long work of all requests shares the event loop through these. */
   readonly slices: TimeSlices;
   readonly audit: AuditLog;
+  readonly cpuProfiler: CpuProfiler | undefined;
   /** Time-outs of requests: thousands of them cost one timer. */
   readonly deadlines: Deadlines;
   readonly autoCreator: AutoCreator;
@@ -104,6 +106,7 @@ export class BrokerContext {
     this.backup = parts.backup ?? null;
     this.setAside = parts.setAside ?? null;
     this.access = parts.access;
+    this.cpuProfiler = parts.cpuProfiler;
     this.keepsFirstUser = parts.keepsFirstUser ?? false;
     this.quotas = new ClientQuotas(parts.clock, () => parts.image.quotas, parts.stateMemory.pools.quota_usage);
     this.slices = new TimeSlices(parts.clock);

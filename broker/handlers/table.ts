@@ -85,6 +85,7 @@ import { describeBalancingHandler } from "./cluster/32030-describe-balancing.ts"
 import { planReassignmentsHandler } from "./cluster/32031-plan-reassignments.ts";
 import { demoteBrokerHandler } from "./cluster/32032-demote-broker.ts";
 import { describeDemotionsHandler } from "./cluster/32033-describe-demotions.ts";
+import { profileBrokerHandler } from "./cluster/32060-profile-broker.ts";
 import { alterMirrorHandler } from "./mirror/32050-alter-mirror.ts";
 import { appendMirroredHandler } from "./mirror/32051-append-mirrored.ts";
 import { describeMirrorHandler } from "./mirror/32052-describe-mirror.ts";
@@ -182,6 +183,7 @@ const withoutVersions: readonly Handler[] = [
   mirrorReportsHandler,
   describeMirroredGroupsHandler,
   commitMirroredOffsetsHandler,
+  profileBrokerHandler,
 ];
 
 /** The handlers of all API keys. ApiVersions lists them. */

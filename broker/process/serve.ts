@@ -2,6 +2,7 @@ import { getHeapStatistics } from "node:v8";
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { type ApiListener, listenApi } from "#adapters/api-listener.ts";
+import { v8CpuProfiler } from "#adapters/cpu-profiler.ts";
 import { hostIdentity } from "#adapters/host-identity.ts";
 import { type HttpServer, httpNetwork, serveHttp } from "#adapters/http-network.ts";
 import { collectWhenIdle, processWith } from "#adapters/idle-collection.ts";
@@ -87,6 +88,7 @@ export interface ServePorts {
 /** The dependencies of the broker's background work: compaction, schemas, garbage collection, tiering and restore. */
 const backgroundPorts = async (
   options: ServeOptions,
+  tokens: Tokens,
 ): Promise<
   Pick<
     BrokerPorts,
@@ -96,6 +98,7 @@ const backgroundPorts = async (
     | "eventLoopBusyMs"
     | "eventLoopCpuMs"
     | "eventLoopDemand"
+    | "cpuProfiler"
     | "objectStore"
     | "restore"
   >
@@ -110,6 +113,7 @@ const backgroundPorts = async (
   eventLoopBusyMs,
   eventLoopCpuMs,
   eventLoopDemand,
+  cpuProfiler: v8CpuProfiler(tokens),
 });
 
 function openDataDirectory({ dataFolder, config }: ServeOptions, { onShortage }: ProcessFiles): Promise<OwnedFolder> {
@@ -153,7 +157,7 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
       slabs,
       network: httpNetwork(tokens, tls),
       logger,
-      ...(await backgroundPorts(options)),
+      ...(await backgroundPorts(options, tokens)),
       readKeys,
     },
     {

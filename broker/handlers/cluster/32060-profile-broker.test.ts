@@ -1,0 +1,70 @@
+import { expect, test } from "@jest/globals";
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { BrokerId } from "#base/ids.ts";
+import { settle } from "#base/testing/fake-clock.ts";
+import type { AclRow } from "#contract/acls.ts";
+import type { CpuProfiler } from "#ports/cpu-profiler.ts";
+import { type ProfileBrokerRequest, profileBroker } from "#protocol/apis/32060-profile-broker.ts";
+import { TestBroker } from "../../testing/test-broker.ts";
+
+const { NONE, CLUSTER_AUTHORIZATION_FAILED: DENIED, INVALID_REQUEST } = kafkaErrors;
+
+function scene(mode?: "Enforce" | "Report") {
+  const broker = new TestBroker(mode === undefined ? {} : { authorization: { superUsers: [], mode } });
+  const state = { isRecording: false };
+  const cpuProfiler: CpuProfiler = {
+    accepts: (key) => key === "key",
+    start() {
+      if (state.isRecording) return null;
+      state.isRecording = true;
+      return () => {
+        state.isRecording = false;
+        return Buffer.from("{}");
+      };
+    },
+  };
+  Object.assign(broker.context, { cpuProfiler });
+  const request = { broker: broker.context.brokerId, durationMs: 1000, profileKey: "key" };
+  const errorOf = async (change: Partial<ProfileBrokerRequest> = {}): Promise<number> => {
+    const response = broker.connect().request(profileBroker, 0, { ...request, ...change });
+    await settle();
+    await broker.clock.advance(1000);
+    return (await response).errorCode;
+  };
+  return { broker, state, request, errorOf };
+}
+
+test("without an authorizer, a profile requires the key of the internal token", async () => {
+  const { errorOf } = scene();
+  expect([await errorOf({ profileKey: null }), await errorOf({ profileKey: "other" })]).toEqual([DENIED, DENIED]);
+  expect(await errorOf()).toBe(NONE);
+});
+
+test.each(["Enforce", "Report"] as const)("in mode %s, a profile requires ALTER on the cluster", async (mode) => {
+  const { broker, errorOf } = scene(mode);
+  broker.apply({ security: { decoyKey: "d", users: [], acls: [] } });
+  expect(await errorOf()).toBe(DENIED);
+  const of = { patternType: "LITERAL", principal: "User:ANONYMOUS", host: "*", permission: "ALLOW" } as const;
+  const acl: AclRow = { ...of, resourceType: "CLUSTER", resourceName: "kafka-cluster", operation: "ALTER" };
+  broker.apply({ security: { decoyKey: "d", users: [], acls: [acl] } });
+  expect(await errorOf({ profileKey: null })).toBe(NONE);
+});
+
+test("a duration out of range, and a request for another broker, are rejected", async () => {
+  const { errorOf } = scene();
+  for (const change of [{ durationMs: 999 }, { durationMs: 60_001 }, { broker: 77 as BrokerId }]) {
+    expect(await errorOf(change)).toBe(INVALID_REQUEST);
+  }
+});
+
+test("a second profile is rejected until the first one's client disconnects", async () => {
+  const { broker, state, request, errorOf } = scene();
+  const first = broker.connect();
+  first.tell(profileBroker, 0, { ...request, durationMs: 60_000 });
+  await settle();
+  expect(await errorOf()).toBe(INVALID_REQUEST);
+  first.stream.destroy();
+  await settle();
+  expect(state.isRecording).toBe(false);
+  expect(await errorOf()).toBe(NONE);
+});

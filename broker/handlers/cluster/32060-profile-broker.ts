@@ -1,0 +1,59 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import {
+  PROFILE_DURATION_MS,
+  type ProfileBrokerRequest,
+  type ProfileBrokerResponse,
+  profileBroker,
+} from "#protocol/apis/32060-profile-broker.ts";
+import type { BrokerContext } from "../../context/context.ts";
+import { type Call, handler } from "../handler.ts";
+import { clusterDenial, isAllowedOnCluster } from "../shared/cluster-authorization.ts";
+
+/*
+ * ProfileBroker: 0, at the broker to profile. It requires ALTER on the cluster or, without an authorizer, a key derived
+ * from the internal token. The broker responds when the duration has passed.
+ */
+
+type ProfileCall = Call<ProfileBrokerResponse>;
+
+/** Null if the client may record a profile. */
+function denialOf({ profileKey }: ProfileBrokerRequest, call: ProfileCall, broker: BrokerContext): string | null {
+  if (broker.access === null) {
+    const hasToken = profileKey !== null && broker.cpuProfiler?.accepts(profileKey) === true;
+    return hasToken ? null : "Without an authorizer, a CPU profile requires the cluster's internal token.";
+  }
+  // The first check logs a denial. The second check also applies while denials are only reported.
+  const isAllowed = clusterDenial(call, "ALTER") === null && isAllowedOnCluster(call, "ALTER");
+  return isAllowed ? null : "A CPU profile requires the ALTER permission on the cluster.";
+}
+
+function profile(request: ProfileBrokerRequest, call: ProfileCall, broker: BrokerContext): void {
+  const reject = (errorCode: number, errorMessage: string): void =>
+    call.answer({ throttleTimeMs: 0, errorCode, errorMessage, profile: new Uint8Array() });
+  const { durationMs } = request;
+  const { min, max } = PROFILE_DURATION_MS;
+  const denial = denialOf(request, call, broker);
+  if (denial !== null) return reject(kafkaErrors.CLUSTER_AUTHORIZATION_FAILED, denial);
+  if (request.broker !== broker.brokerId) {
+    return reject(kafkaErrors.INVALID_REQUEST, `The request has reached broker ${broker.brokerId}.`);
+  }
+  if (durationMs < min || durationMs > max) {
+    return reject(kafkaErrors.INVALID_REQUEST, `The duration must be between ${min} and ${max} ms.`);
+  }
+  const startedAtMs = broker.clock.monotonic();
+  const stop = broker.cpuProfiler?.start() ?? null;
+  if (stop === null) return reject(kafkaErrors.INVALID_REQUEST, "Another CPU profile is being recorded; retry later.");
+  const stallMs = Math.round(broker.clock.monotonic() - startedAtMs);
+  broker.logger.info("CPU profile started", { durationMs, stallMs, remote: call.remoteHost });
+  const finish = (): void => {
+    timer.cancel();
+    const stoppedAtMs = broker.clock.monotonic();
+    const recorded = stop();
+    broker.logger.info("CPU profile stopped", { stallMs: Math.round(broker.clock.monotonic() - stoppedAtMs) });
+    call.answer({ throttleTimeMs: 0, errorCode: kafkaErrors.NONE, errorMessage: null, profile: recorded });
+  };
+  const timer = broker.clock.after(durationMs, finish);
+  call.onGone = finish;
+}
+
+export const profileBrokerHandler = handler(profileBroker, { served: { min: 0, max: 0 } }, profile);

@@ -1,0 +1,41 @@
+import { createHmac } from "node:crypto";
+import type { CpuProfiler } from "../ports/cpu-profiler.ts";
+import type { Tokens } from "../ports/tokens.ts";
+import { isOneOf } from "./token-match.ts";
+
+/** Each sample interrupts the event loop, and lengthens the stall in which the profile is serialized. */
+const SAMPLE_INTERVAL_MICROSECONDS = 5000;
+
+/** A client listener may be plaintext, so a client sends this key, which permits only profiles, and not the token. */
+export const profileKeyOf = (token: string): string =>
+  token === "" ? "" : createHmac("sha256", token).update("cpu-profile").digest("base64url");
+
+/**
+ * V8's sampling profiler, through an inspector session inside the process: it opens no port, and exists only while it
+ * records. `v8.startCpuProfile` does not escape function names, so a regular expression makes its JSON invalid.
+ */
+export function v8CpuProfiler(tokens: Tokens): CpuProfiler {
+  let isRecording = false;
+  return {
+    accepts: (profileKey) => isOneOf(profileKey, [profileKeyOf(tokens.current)]),
+    start() {
+      if (isRecording) return null;
+      isRecording = true;
+      const session = new (process.getBuiltinModule("node:inspector").Session)();
+      session.connect();
+      session.post("Profiler.enable");
+      session.post("Profiler.setSamplingInterval", { interval: SAMPLE_INTERVAL_MICROSECONDS });
+      session.post("Profiler.start");
+      return () => {
+        let json = "";
+        // A session of the same thread calls back before `post` returns.
+        session.post("Profiler.stop", (error, result) => {
+          if (error === null) json = JSON.stringify(result.profile);
+        });
+        session.disconnect();
+        isRecording = false;
+        return Buffer.from(json);
+      };
+    },
+  };
+}
