@@ -10,6 +10,7 @@ export const EXAMPLES: readonly string[] = [
   "tidemark status --cluster kafka/events",
   "tidemark doctor",
   "tidemark doctor --cluster kafka/events",
+  "tidemark doctor --cluster kafka/events --bundle report.tar.gz --cpu-profile 1",
   "echo hello | tidemark produce orders",
   "tidemark produce orders orders.txt --key-separator :",
   "tidemark produce orders orders.jsonl --value-schema latest",

@@ -1,4 +1,5 @@
 import { Command } from "commander";
+import { bundleOptions, rejectUnusedOptions } from "./bundle/options.ts";
 import {
   clusterOption,
   contextOption,
@@ -10,7 +11,7 @@ import {
 
 export function doctorCommand(): Command {
   const command = new Command("doctor");
-  return withOutput(command)
+  withOutput(command)
     .summary("check whether a running cluster is ready for production")
     .description("Changes nothing. Exits with 3 if a check fails, or else with 4 if a check could not run.")
     .addOption(dataOption())
@@ -20,5 +21,11 @@ export function doctorCommand(): Command {
     .addOption(kubeconfigOption())
     .addOption(contextOption())
     .addOption(profileOption())
-    .action(async (options) => (await import("./doctor.ts")).doctor(options));
+    .action(async (options) => {
+      rejectUnusedOptions(command);
+      if (options.bundle === undefined) return (await import("./doctor.ts")).doctor(options);
+      return (await import("./bundle/bundle.ts")).bundle(options.bundle, options);
+    });
+  for (const option of bundleOptions()) command.addOption(option);
+  return command;
 }

@@ -10,6 +10,8 @@ export interface ApiRequest {
   readonly timeoutMs: number;
   /** A larger body is not read to its end: the answer has `isTooLarge`. */
   readonly bytesMax?: number;
+  /** With status 200, the body is returned as a string, as for a pod's log. */
+  readonly isText?: boolean;
 }
 
 /** `status` 0: no answer, or half of one; then `body` is null. */

@@ -42,7 +42,7 @@ export class ConnectionPool implements Requester {
         this.#last = { credentials: await this.#credentials(), expiresMs: performance.now() + CREDENTIALS_TTL_MS };
       }
       const call = this.#send(request, this.#last.credentials);
-      const answer = await within(nodeClock, request.timeoutMs, readAnswer(call, request.bytesMax));
+      const answer = await within(nodeClock, request.timeoutMs, readAnswer(call, request));
       if (answer === null) call.destroy();
       return answer ?? noAnswer(`no response within ${request.timeoutMs} ms`);
     } catch (error) {
@@ -75,7 +75,7 @@ export class ConnectionPool implements Requester {
   }
 }
 
-async function readAnswer(call: ClientRequest, bytesMax = BODY_BYTES_MAX): Promise<ApiAnswer> {
+async function readAnswer(call: ClientRequest, { bytesMax = BODY_BYTES_MAX, isText }: ApiRequest): Promise<ApiAnswer> {
   const response = await new Promise<IncomingMessage>((resolve, reject) =>
     call.on("response", resolve).on("error", reject),
   );
@@ -86,5 +86,7 @@ async function readAnswer(call: ClientRequest, bytesMax = BODY_BYTES_MAX): Promi
     if (sizeBytes > bytesMax) return { ...noAnswer(`the response exceeds ${bytesMax} bytes`), isTooLarge: true };
     chunks.push(chunk);
   }
-  return answerOf(response.statusCode ?? 0, Buffer.concat(chunks).toString());
+  const text = Buffer.concat(chunks).toString();
+  if (isText === true && response.statusCode === 200) return { status: 200, body: text, message: "status 200" };
+  return answerOf(response.statusCode ?? 0, text);
 }
