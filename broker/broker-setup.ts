@@ -13,6 +13,7 @@ import type { Address, Network } from "#ports/network.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import type { SchemaWorker } from "#schemas/job-types.ts";
 import type { CpuDemand } from "./fetch-sessions/fetch-moderator.ts";
+import type { DeadLetterWriter } from "./dead-letters/dead-letter-writer.ts";
 import type { RegistryService } from "./registry/registry-service.ts";
 import type { RemoteServices, RemoteServicesHost } from "./remote-services.ts";
 import type { RestoreSource } from "./remote/remote-host.ts";
@@ -55,6 +56,8 @@ export interface BrokerPorts {
   readonly schemaWorker?: SchemaWorker;
   /** If omitted, a broker with `schema.registry.enable` imports the class at startup. */
   readonly RegistryService?: typeof RegistryService;
+  /** If omitted, the broker imports the class when the first record needs a dead letter. */
+  readonly DeadLetterWriter?: typeof DeadLetterWriter;
 }
 
 export interface BrokerSetup {

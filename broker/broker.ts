@@ -71,6 +71,7 @@ export class Broker {
         lacksInodes: () => this.#running?.context.space.lacksInodes ?? false,
         setAside: () => this.#running?.setAside.summary ?? null,
         mirrorLag: () => mirrorLag.summary(this.#running?.replicas ?? null),
+        waitingDeadLetters: () => this.#running?.context.shareSessions.table.deadLetters.waiting ?? [],
         waits: () => this.#running?.waits.report(),
         lacksOauthKeys: () => this.#lacksOauthKeys,
         objectStore: () => this.#running?.remote?.health.report ?? null,

@@ -26,7 +26,8 @@ import { BrokerContext } from "./context/context.ts";
 import { coordinatorService } from "./context/coordinator-service.ts";
 import { EffectiveConfig } from "./context/effective-config.ts";
 import { addFetchSessionMetrics } from "./fetch-sessions/fetch-sessions.ts";
-import { addShareMetrics } from "./groups/share/delivery/share-counts.ts";
+import type { LetterWriter } from "./groups/share/delivery/dead-letter-queue.ts";
+import { addDeadLetterMetrics, addShareMetrics } from "./groups/share/delivery/share-counts.ts";
 import { addCleanerMetrics } from "./http/cleaner-metrics.ts";
 import { addDamageMetrics } from "./http/damage-metrics.ts";
 import { addGroupMetrics } from "./http/group-metrics.ts";
@@ -92,6 +93,11 @@ async function loadRegistry({ ports, setup, onBug }: BrokerBase): Promise<NewReg
   const Service = ports.RegistryService ?? (await import("./registry/registry-service.ts")).RegistryService;
   const worker = ports.schemaWorker ?? (await import("#schemas/jobs.ts")).inlineSchemaWorker;
   return (broker, { pools }) => new Service({ broker, worker, memory: pools.schemas, onBug });
+}
+
+async function loadLetterWriter({ ports, onBug }: BrokerBase, broker: BrokerContext): Promise<LetterWriter> {
+  const Writer = ports.DeadLetterWriter ?? (await import("./dead-letters/dead-letter-writer.ts")).DeadLetterWriter;
+  return new Writer(broker, onBug);
 }
 
 /** The components of a broker that exist from the recovery of its data directory until shutdown. */
@@ -189,11 +195,15 @@ export class RunningBroker {
     this.suspension = this.#newSuspension();
     this.#addReplicaMetrics();
     const parts = this.#contextParts();
-    this.context = new BrokerContext(parts, newRegistry && ((broker) => newRegistry(broker, this.#memory)));
+    this.context = new BrokerContext(parts, {
+      newRegistry: newRegistry && ((broker) => newRegistry(broker, this.#memory)),
+      loadLetterWriter: (broker) => loadLetterWriter(base, broker),
+    });
     for (const part of [this.context.quotas, this.context.space, this.context.memory]) part.addMetrics(metrics);
     addFetchSessionMetrics(metrics, this.context.fetchSessions);
     addRackMetrics(metrics, { fetch: this.context.consumerRacks.traffic, replication: replicas.rackTraffic });
     addShareMetrics(metrics, this.context.shareSessions);
+    addDeadLetterMetrics(metrics, this.context.shareSessions.table.deadLetters);
     this.authentication = this.#newAuthentication();
     this.server = new KafkaServer(
       { clock, logger: base.peerLogger },

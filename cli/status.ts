@@ -3,6 +3,7 @@ import { printable } from "#base/printable.ts";
 import { shellCommand, withClusterOptions } from "#base/shell-command.ts";
 import { isUnderReplicated } from "#contract/assignments.ts";
 import type { BrokerStatus, ControllerStatus, PartitionStatus } from "#contract/controller-status.ts";
+import { combinedWaits, describeDeadLetterWait } from "#contract/dead-letters.ts";
 import { degradedLines } from "#contract/degraded-advice.ts";
 import { type DegradedBrokers, degradedIds, demotedBrokersOf } from "#contract/degraded-brokers.ts";
 import { isCoordinatorTopic } from "#contract/internal-topics.ts";
@@ -166,7 +167,7 @@ export function statusReport(running: ClusterFile, answer: ControllerStatus, { d
   lines.push(...tieringLines(answer.tiering, { data }));
   lines.push(...disabledBackupLines(answer.disabledBackup));
   lines.push(...backupLines(answer.backup), ...restoreLines(answer.restore, { data }));
-  lines.push(...lossLines(answer), ...setAsideLines(answer.brokers));
+  lines.push(...lossLines(answer), ...setAsideLines(answer.brokers), ...deadLetterLines(answer.brokers));
   lines.push(...damageLines(damagedIn(answer), { data, isDataNamed: true }), ...faultToleranceLines(answer));
   return `${lines.map((line) => printable(withClusterOptions(line, ["--data", data]))).join("\n")}\n`;
 }
@@ -175,6 +176,11 @@ function setAsideLines(brokers: readonly BrokerStatus[]): string[] {
   const ids = brokers.flatMap(({ id, setAside }) => (setAside === undefined ? [] : [id]));
   if (ids.length === 0) return [];
   return ["", `possibly committed records are set aside on broker ${ids.join(", ")}; see \`tidemark set-aside list\``];
+}
+
+function deadLetterLines(brokers: readonly BrokerStatus[]): string[] {
+  const waits = combinedWaits(brokers.flatMap(({ waitingDeadLetters = [] }) => waitingDeadLetters));
+  return waits.length === 0 ? [] : ["", ...waits.map((wait) => `${wait.records} ${describeDeadLetterWait(wait)}`)];
 }
 
 /** Of what it has, or is on its way to. */

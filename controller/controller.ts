@@ -245,6 +245,7 @@ export class Controller {
       silenceMs: (broker) => this.#active?.detector.silenceMs(broker) ?? null,
       lacksOauthKeys: (broker) => this.#active?.sessions.lacksOauthKeys(broker) ?? false,
       mirrorLag: (broker) => this.#active?.sessions.mirrorLag(broker),
+      waitingDeadLetters: (broker) => this.#active?.sessions.waitingDeadLetters(broker),
       unreadable: (row) => this.#active?.comparison.unreadable(row) ?? [],
       backup: () => this.#active?.backupReports.status() ?? {},
     };

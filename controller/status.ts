@@ -4,6 +4,7 @@ import type { BalancingStatus } from "#contract/balancing.ts";
 import type { Reassignment } from "#contract/admin-calls.ts";
 import type { BackupStatuses, ControllerStanding, ControllerStatus } from "#contract/controller-status.ts";
 import type { HealingStatus } from "#contract/healing.ts";
+import type { WaitingDeadLetters } from "#contract/dead-letters.ts";
 import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
 import { withShownFailure } from "#contract/mirror.ts";
 import { removedBrokersOf } from "#contract/replica-standing.ts";
@@ -32,6 +33,7 @@ export interface Runtime extends Pick<ControllerStanding, "condition" | "reason"
   readonly silenceMs: (broker: BrokerId) => number | null;
   readonly lacksOauthKeys: (broker: BrokerId) => boolean;
   readonly mirrorLag?: (broker: BrokerId) => MirrorLagSummary | undefined;
+  readonly waitingDeadLetters?: (broker: BrokerId) => readonly WaitingDeadLetters[] | undefined;
   readonly mirrorReports?: Pick<MirrorReports, "describe" | "figures"> | undefined;
   readonly unreadable: (row: PartitionRow) => readonly BrokerId[];
   readonly backup: () => BackupStatuses;
@@ -50,6 +52,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     ...(record.setAside === undefined ? {} : { setAside: record.setAside }),
     ...(at.lacksOauthKeys(record.id) ? { lacksOauthKeys: true as const } : {}),
     ...mirrorLagField(at.mirrorLag?.(record.id)),
+    ...(at.waitingDeadLetters?.(record.id) && { waitingDeadLetters: at.waitingDeadLetters(record.id)! }),
   }));
   const { rejectedElections = 0 } = at;
   const throttles = at.throttles?.() ?? [];

@@ -2323,6 +2323,17 @@ spec:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
+                    errors.deadletterqueue.auto.create.topics.enable:
+                      x-kubernetes-preserve-unknown-fields: true
+                      enum:
+                        - true
+                        - false
+                        - "true"
+                        - "false"
+                        - "True"
+                        - "False"
+                        - "TRUE"
+                        - "FALSE"
                     fetch.max.bytes:
                       x-kubernetes-int-or-string: true
                       maxLength: 20

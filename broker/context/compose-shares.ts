@@ -5,6 +5,7 @@ import type { Deadlines } from "../replication/deadlines.ts";
 import { partitionFor } from "../groups/coordinator.ts";
 import { coordinatorKeyOf, ShareCoordinator } from "../groups/share/coordinator/coordinator.ts";
 import { RemoteStateStore } from "../groups/share/coordinator/remote-state-store.ts";
+import type { LetterWriter } from "../groups/share/delivery/dead-letter-queue.ts";
 import { SharePartitions } from "../groups/share/delivery/share-partitions.ts";
 import { ShareSessions } from "../groups/share/delivery/share-sessions.ts";
 import type { ShareKey, ShareStateStore } from "../groups/share/delivery/share-state-store.ts";
@@ -65,11 +66,11 @@ export function composeShareStore(
 /** The members of share groups that read from this broker, and the partitions that they read. */
 export function composeShareSessions(
   { clock, logger, config, image, stateMemory }: BrokerParts,
-  { deadlines, store }: { deadlines: Deadlines; store: ShareStateStore },
+  ports: { deadlines: Deadlines; store: ShareStateStore; loadLetterWriter: () => Promise<LetterWriter> },
 ): ShareSessions {
   const settings = (group: string) => config.ofGroup(group);
   const partitions = new SharePartitions(
-    { clock, logger, deadlines, store, settings, topicName: (topicId) => image.topic(topicId)?.name },
+    { ...ports, clock, logger, settings, topicName: (topicId) => image.topic(topicId)?.name },
     stateMemory.pools.share_sessions,
   );
   return new ShareSessions(partitions, () => config.ofBroker().groupShareMaxShareSessions);

@@ -22,6 +22,7 @@ import type { ShareCoordinator } from "../groups/share/coordinator/coordinator.t
 import type { RemoteStateStore } from "../groups/share/coordinator/remote-state-store.ts";
 import type { TransactionCoordinator } from "../transactions/coordinator.ts";
 import type { ShareSessions } from "../groups/share/delivery/share-sessions.ts";
+import type { LetterWriter } from "../groups/share/delivery/dead-letter-queue.ts";
 import type { AskBroker } from "#protocol/question.ts";
 import { AuditLog } from "../audit/audit-log.ts";
 import { AutoCreator } from "./auto-create.ts";
@@ -41,6 +42,13 @@ import type { Replicas } from "../replication/hosted-replica.ts";
 import type { SetAsideRecords } from "../set-aside/set-aside-records.ts";
 
 const MINUTE_MS = 60_000;
+
+/** Creates the services that use the context, and whose code is loaded only if it is needed. */
+interface OptionalServices {
+  /** Omitted while the schema registry is off. */
+  readonly newRegistry?: ((broker: BrokerContext) => HostedRegistry) | undefined;
+  readonly loadLetterWriter: (broker: BrokerContext) => Promise<LetterWriter>;
+}
 
 /** Everything that a handler may use besides the request. */
 export class BrokerContext {
@@ -92,8 +100,7 @@ export class BrokerContext {
   readonly #clusterId: () => string;
   readonly #config: EffectiveConfig;
 
-  /** @param newRegistry  omitted while the schema registry is off */
-  constructor(parts: BrokerParts, newRegistry?: (broker: BrokerContext) => HostedRegistry) {
+  constructor(parts: BrokerParts, { newRegistry, loadLetterWriter }: OptionalServices) {
     this.brokerId = parts.brokerId;
     this.clock = parts.clock;
     this.logger = parts.logger;
@@ -142,7 +149,11 @@ export class BrokerContext {
     });
     this.shareStates = composeShareStates(parts, { deadlines: this.deadlines });
     const store = parts.shareStore ?? this.shareStore;
-    this.shareSessions = composeShareSessions(parts, { deadlines: this.deadlines, store });
+    this.shareSessions = composeShareSessions(parts, {
+      deadlines: this.deadlines,
+      store,
+      loadLetterWriter: () => loadLetterWriter(this),
+    });
     this.fetchSessions = new FetchSessions({
       clock: parts.clock,
       random: parts.random,

@@ -31,7 +31,8 @@ export function coordinatorService(context: BrokerContext, tasks: Scheduler): Se
       groups.forget((name, topicId) => (topicId === NO_TOPIC_ID ? isNameGone(name) : deletedIds.has(topicId)));
     },
     stop() {
-      for (const one of [groups, transactions, shareStore, shareStates]) one.stop();
+      for (const one of [groups, transactions, shareStore, shareStates, context.shareSessions.table.deadLetters])
+        one.stop();
       context.shareSessions.table.archiveLog.flush();
     },
   };

@@ -39,6 +39,7 @@ import type { BrokerStore, TieringReport } from "#contract/tiering.ts";
 import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { QueryLoad } from "#contract/load.ts";
+import { REPORTED_WAITS_MAX, type WaitingDeadLetters } from "#contract/dead-letters.ts";
 import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
 import type { WaitReport } from "#contract/wait-report.ts";
 import { ADMIN_TIMEOUT_MS, AdminCalls } from "./admin-calls.ts";
@@ -72,6 +73,7 @@ export interface ControlHandlers {
   lacksOauthKeys(): boolean;
   setAside?(): SetAsideSummary | null;
   mirrorLag?(): MirrorLagSummary | null;
+  waitingDeadLetters?(): readonly WaitingDeadLetters[];
   /** Called once in every heartbeat interval, also without a session. */
   waits?(): WaitReport | undefined;
   /** For the registration and every heartbeat. Null or absent: the broker has no object store. */
@@ -531,6 +533,7 @@ export class ControlSession {
     const setAside = this.#handlers.setAside?.() ?? null;
     const objectStore = this.#handlers.objectStore?.() ?? null;
     const mirrorLag = this.#handlers.mirrorLag?.() ?? null;
+    const waitingDeadLetters = this.#handlers.waitingDeadLetters?.().slice(0, REPORTED_WAITS_MAX) ?? [];
     this.send({
       type: "heartbeat",
       brokerEpoch: this.#brokerEpoch,
@@ -540,6 +543,7 @@ export class ControlSession {
       ...(setAside === null ? {} : { setAside }),
       ...(waits === undefined ? {} : { waits }),
       ...(mirrorLag === null ? {} : { mirrorLag }),
+      ...(waitingDeadLetters.length === 0 ? {} : { waitingDeadLetters }),
       ...(this.#handlers.lacksOauthKeys() ? { lacksOauthKeys: true } : {}),
       ...(objectStore === null ? {} : { objectStore }),
     });

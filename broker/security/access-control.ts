@@ -71,6 +71,11 @@ export class AccessControl {
     return this.#authorizer.rightsOf(this.rules, client);
   }
 
+  /** The group principals that are superusers, or that an ACL names. */
+  effectiveGroups(groups: readonly string[]): string[] {
+    return this.#authorizer.effectiveGroups(this.rules, groups);
+  }
+
   /** Null, or why no client of this broker's listeners can match the ACL. */
   warningAbout(acl: AclRow): string | null {
     const hasPassword = (user: string): boolean =>

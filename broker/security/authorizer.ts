@@ -143,8 +143,7 @@ export class Authorizer {
     this.#superUsers = new Set(superUsers);
   }
 
-  /** @param rules the same object as long as none of them has changed. */
-  rightsOf(rules: Rules, { principal, groups = [], host }: ClientIdentity): Rights {
+  #rulesByPrincipal(rules: Rules): ReadonlyMap<string, AclRow[]> {
     if (rules !== this.#rules) {
       this.#rules = rules;
       this.#byPrincipal = null;
@@ -152,9 +151,20 @@ export class Authorizer {
       this.#rights.clear();
       this.#budget.clear();
     }
-    const byPrincipal = (this.#byPrincipal ??= Map.groupBy(rules.values(), (row) => row.principal));
+    return (this.#byPrincipal ??= Map.groupBy(rules.values(), (row) => row.principal));
+  }
+
+  /** The group principals that are superusers, or that one of `rules` names. */
+  effectiveGroups(rules: Rules, groups: readonly string[]): string[] {
+    const byPrincipal = this.#rulesByPrincipal(rules);
+    return groups.filter((group) => byPrincipal.has(group) || this.#superUsers.has(group));
+  }
+
+  /** @param rules the same object as long as none of them has changed. */
+  rightsOf(rules: Rules, { principal, groups = [], host }: ClientIdentity): Rights {
+    const byPrincipal = this.#rulesByPrincipal(rules);
     // Two tokens of one user can name different groups, so the cache keys include every group that has an effect.
-    const principals = [principal, ...groups.filter((group) => byPrincipal.has(group) || this.#superUsers.has(group))];
+    const principals = [principal, ...this.effectiveGroups(rules, groups)];
     const principalsKey = JSON.stringify(principals);
     const { rows: own, isOfHost } = this.#rowsOf(principalsKey, principals, byPrincipal);
     // Where no rule names a host, principals have the same rights from everywhere.

@@ -19,8 +19,10 @@ import type { BrokerRow, MetadataRows, PartitionRow, TopicRow } from "#contract/
 import { StateMemory } from "../client-state/state-memory.ts";
 import { MetadataImage } from "../control/metadata-image.ts";
 import { ReceivedEvents } from "../control/received-events.ts";
+import type { BrokerParts } from "../context/broker-parts.ts";
 import { BrokerContext } from "../context/context.ts";
 import { EffectiveConfig } from "../context/effective-config.ts";
+import { DeadLetterWriter } from "../dead-letters/dead-letter-writer.ts";
 import type { CpuDemand } from "../fetch-sessions/fetch-moderator.ts";
 import type { Handler } from "../handlers/handler.ts";
 import type { Replicas } from "../replication/hosted-replica.ts";
@@ -144,7 +146,7 @@ export class TestBroker {
     this.#able = able(options);
     const logger = this.#logger();
     this.memory = new StateMemory({ clock, logger }, options.heapBytes ?? Number.POSITIVE_INFINITY);
-    this.context = new BrokerContext({
+    const parts: BrokerParts = {
       stateMemory: this.memory,
       brokerId: 1 as BrokerId,
       clusterId: () => CLUSTER,
@@ -173,17 +175,10 @@ export class TestBroker {
       eventLoopDemand: options.eventLoopDemand,
       ...(options.shareStore === undefined ? {} : { shareStore: options.shareStore }),
       config: new EffectiveConfig(1 as BrokerId, image, options.config ?? {}),
-      access:
-        options.authorization === undefined
-          ? null
-          : new AccessControl(
-              { logger, metrics: this.metrics },
-              {
-                ...options.authorization,
-                naming: namingOf([{ mechanisms: [], issuers: [], ...options.logins }]),
-                security: () => image.security,
-              },
-            ),
+      access: this.#newAccess(options, logger),
+    };
+    this.context = new BrokerContext(parts, {
+      loadLetterWriter: async (broker) => new DeadLetterWriter(broker, (error) => this.bugs.push(error)),
     });
     this.server = new KafkaServer(
       { clock, logger },
@@ -206,6 +201,13 @@ export class TestBroker {
       },
     );
     this.apply({ brokers: [brokerRow(1), brokerRow(2, { rack: "r2" }), brokerRow(3)] });
+  }
+
+  #newAccess({ authorization, logins }: TestBrokerOptions, logger: Logger): AccessControl | null {
+    if (authorization === undefined) return null;
+    const naming = namingOf([{ mechanisms: [], issuers: [], ...logins }]);
+    const security = (): MetadataImage["security"] => this.image.security;
+    return new AccessControl({ logger, metrics: this.metrics }, { ...authorization, naming, security });
   }
 
   apply(rows: Partial<MetadataRows>): void {

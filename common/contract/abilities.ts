@@ -34,6 +34,9 @@ export const DEMOTION = "demotion";
 /** The schema registry's leader applies the ACLs of a caller's groups (docs/adr/0084). */
 export const GROUP_PRINCIPALS = "group-principals";
 
+/** A broker writes share groups' dead letters, and tells the controller who names their topic (docs/adr/0091). */
+export const DEAD_LETTERS = "dead-letters";
+
 /** A broker has an object store and serves tiered topics. It is not in `ABILITIES`, because it needs the store. */
 export const TIERED_STORAGE = "tiered-storage";
 
@@ -63,6 +66,7 @@ export const ABILITIES: readonly string[] = [
   MIRRORING,
   DEMOTION,
   GROUP_PRINCIPALS,
+  DEAD_LETTERS,
 ];
 
 /** `ABILITIES`, and those of backup and restore as far as the broker has their object stores. */

@@ -8,6 +8,7 @@ import type { BackupRequest, BackupResponse } from "./backup-control.ts";
 import type { MirrorAdminRequest, MirrorResponse } from "./mirror.ts";
 import type { MoveCause } from "./balancing.ts";
 import type { SkipRequest } from "./damage.ts";
+import type { ConfigAuthor } from "./group-settings.ts";
 import type { ManagedUser } from "./managed-user.ts";
 import type { BalancingRequest, BalancingResponse } from "./move-preview.ts";
 import type { QuotaChange } from "./quotas.ts";
@@ -74,6 +75,8 @@ export type AdminRequest =
         readonly replaces?: boolean;
         /** Set by the operator: a change of `spec.config` does not end the throttles of reassignments. */
         readonly keepsMoveThrottles?: boolean;
+        /** The client that changes a group's settings, if ACLs apply to it. */
+        readonly author?: ConfigAuthor;
       })[];
       readonly validateOnly: boolean;
     }

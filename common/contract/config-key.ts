@@ -30,6 +30,8 @@ export interface ConfigKey {
   readonly isOfAddresses?: true;
   /** The value is the position at which a share group starts to read: see `offsetResetOf`. */
   readonly isOffsetReset?: true;
+  /** A string must not start with this prefix. */
+  readonly forbiddenPrefix?: string;
   /** The key may be set, but has no effect. `doc` explains why that is harmless. */
   readonly isHint?: true;
   readonly update: ConfigUpdate;

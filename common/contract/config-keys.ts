@@ -2,6 +2,7 @@ import type { ConfigKey, ConfigKeyDrafts } from "./config-key.ts";
 import { classicGroupKeys } from "./keys/classic-group-keys.ts";
 import { cleanerKeys } from "./keys/cleaner-keys.ts";
 import { clientKeys } from "./keys/client-keys.ts";
+import { deadLetterBrokerKeys, deadLetterGroupKeys } from "./keys/dead-letter-keys.ts";
 import { brokerKeysOfGroups, groupKeys } from "./keys/group-keys.ts";
 import { httpKeys } from "./keys/http-keys.ts";
 import { replicationKeys } from "./keys/replication-keys.ts";
@@ -39,7 +40,7 @@ function table(drafts: ConfigKeyDrafts): ReadonlyMap<string, ConfigKey> {
 export const topicConfigKeys: ReadonlyMap<string, ConfigKey> = table(topicKeys);
 
 /** Keys of individual consumer groups (KIP-848) and share groups, by name. */
-export const groupConfigKeys: ReadonlyMap<string, ConfigKey> = table(groupKeys);
+export const groupConfigKeys: ReadonlyMap<string, ConfigKey> = table({ ...groupKeys, ...deadLetterGroupKeys });
 
 /** Broker keys, by name. */
 export const brokerConfigKeys: ReadonlyMap<string, ConfigKey> = table({
@@ -47,6 +48,7 @@ export const brokerConfigKeys: ReadonlyMap<string, ConfigKey> = table({
   ...classicGroupKeys,
   ...cleanerKeys,
   ...clientKeys,
+  ...deadLetterBrokerKeys,
   ...httpKeys,
   ...replicationKeys,
   ...scrubKeys,

@@ -89,6 +89,9 @@ function problemOf(key: ConfigKey, value: string): string | null {
       if (key.isOffsetReset === true && offsetResetOf(value) === null) {
         return invalid("must be latest, earliest or by_duration:PnDTnHnMn.nS");
       }
+      if (key.forbiddenPrefix !== undefined && value.trim().startsWith(key.forbiddenPrefix)) {
+        return invalid(`must not start with ${key.forbiddenPrefix}`);
+      }
       return allowed?.includes(value.trim()) === false ? invalid(`must be one of ${allowed.join(", ")}`) : null;
     case "list":
       return listProblem(key, value, invalid);

@@ -29,6 +29,7 @@ export interface TopicConfig {
   readonly compressionGzipLevel: number;
   readonly compressionType: CompressionType;
   readonly compressionZstdLevel: number;
+  readonly acceptsDeadLetters: boolean;
   /** `cleanup.policy` has `compact`. */
   readonly isCompacted: boolean;
   /** `cleanup.policy` has `delete`. */
@@ -71,6 +72,8 @@ export interface TopicConfig {
 export interface BrokerConfig {
   readonly auditLogEnable: boolean;
   readonly autoCreateTopicsEnable: boolean;
+  readonly deadLetterAutoCreateEnable: boolean;
+  readonly deadLetterTopicPrefix: string;
   readonly autoLeaderRebalanceEnable: boolean;
   readonly brokerDemotionEnable: boolean;
   readonly brokerDemotionProbationMs: number;
@@ -173,6 +176,7 @@ export function effectiveTopicConfig(topic: ConfigMap, layers: BrokerConfigLayer
     // Validated when it was set.
     compressionType: text("compression.type") as CompressionType,
     compressionZstdLevel: number("compression.zstd.level"),
+    acceptsDeadLetters: isTrue(text("errors.deadletterqueue.group.enable")),
     isCompacted: policies.includes("compact"),
     deletesOld: policies.includes("delete"),
     deleteRetentionMs: number("delete.retention.ms"),
@@ -203,6 +207,15 @@ export function effectiveTopicConfig(topic: ConfigMap, layers: BrokerConfigLayer
   };
 }
 
+/** The keys for topics that brokers create or write to on their own. */
+const automaticTopicValues = (
+  layers: BrokerConfigLayers,
+): Pick<BrokerConfig, "autoCreateTopicsEnable" | "deadLetterAutoCreateEnable" | "deadLetterTopicPrefix"> => ({
+  autoCreateTopicsEnable: isTrue(brokerValue("auto.create.topics.enable", layers)),
+  deadLetterAutoCreateEnable: isTrue(brokerValue("errors.deadletterqueue.auto.create.topics.enable", layers)),
+  deadLetterTopicPrefix: brokerValue("errors.deadletterqueue.topic.name.prefix", layers).trim(),
+});
+
 export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig {
   const number = (name: string): number => saturated(brokerValue(name, layers));
   const boolean = (name: string): boolean => isTrue(brokerValue(name, layers));
@@ -210,8 +223,8 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
   return {
     ...tieringValues(number),
     ...httpValues(boolean),
+    ...automaticTopicValues(layers),
     auditLogEnable: boolean("audit.log.enable"),
-    autoCreateTopicsEnable: boolean("auto.create.topics.enable"),
     autoLeaderRebalanceEnable: boolean("auto.leader.rebalance.enable"),
     brokerDemotionEnable: boolean("broker.demotion.enable"),
     brokerDemotionProbationMs: number("broker.demotion.probation.ms"),

@@ -20,6 +20,7 @@ import type { HandOver, HandOverProgress, HandOverReady, HandOverVoid } from "./
 import type { CheckConflict, ConflictChecked, ConflictReport, TruncateLog } from "./log-conflict.ts";
 import type { LogTail } from "./log-tail.ts";
 import type { LoadReport, QueryLoad } from "./load.ts";
+import type { WaitingDeadLetters } from "./dead-letters.ts";
 import type { MirrorLagSummary } from "./mirror-lag.ts";
 import type { BrokerStore, TieringReport } from "./tiering.ts";
 import type { SetAsideSummary } from "./set-aside.ts";
@@ -109,6 +110,8 @@ export interface Heartbeat extends Pick<BrokerRow, "diskShortage" | "lacksInodes
   readonly lacksOauthKeys?: boolean;
   /** Absent: the broker leads no mirrored partition. */
   readonly mirrorLag?: MirrorLagSummary;
+  /** Absent: no record waits for its dead letter. */
+  readonly waitingDeadLetters?: readonly WaitingDeadLetters[];
   /** Absent from brokers before version 0.6.0, and from heartbeats that are sent ahead of schedule. */
   readonly waits?: WaitReport;
   /** Absent: the broker has no object store. */

@@ -5,6 +5,7 @@ import type { Reassignment } from "./admin-calls.ts";
 import type { DemotionProgress, Suspect } from "./demotion.ts";
 import type { WaitReason } from "./election-wait.ts";
 import type { HealingStatus } from "./healing.ts";
+import type { WaitingDeadLetters } from "./dead-letters.ts";
 import type { MirrorLagSummary } from "./mirror-lag.ts";
 import type { ReportFigures } from "./mirror-report.ts";
 import type { RestoreStatus } from "./restore.ts";
@@ -109,6 +110,8 @@ export interface RegisteredBroker extends BrokerRow {
   readonly lacksOauthKeys?: true;
   /** Absent: the broker leads no mirrored partition, or has no session. */
   readonly mirrorLag?: MirrorLagSummary;
+  /** Absent: no record waits for its dead letter, or the broker has no session. */
+  readonly waitingDeadLetters?: readonly WaitingDeadLetters[];
 }
 
 export interface BrokerStatus extends RegisteredBroker {

@@ -10,6 +10,8 @@ describe("settings of a group", () => {
       consumerSessionTimeoutMs: 45_000,
       shareAssignmentIntervalMs: 1000,
       shareAutoOffsetReset: "latest",
+      shareDeadLetterCopyEnable: false,
+      shareDeadLetterTopic: "",
       shareDeliveryCountLimit: 5,
       shareHeartbeatIntervalMs: 5000,
       shareIsolationLevel: "read_uncommitted",

@@ -2,6 +2,7 @@ import { assert } from "../base/assert.ts";
 import { isTrue, saturated } from "./config-text.ts";
 import type { BrokerConfigLayers, ConfigMap } from "./config-values.ts";
 import { groupValue } from "./group-limits.ts";
+import { DEAD_LETTER_COPY_KEY, DEAD_LETTER_TOPIC_KEY } from "./keys/dead-letter-keys.ts";
 import { type OffsetReset, offsetResetOf } from "./offset-reset.ts";
 
 /** The configuration in force for a consumer group of KIP-848 or a share group. */
@@ -11,6 +12,9 @@ export interface GroupConfig {
   readonly consumerSessionTimeoutMs: number;
   readonly shareAssignmentIntervalMs: number;
   readonly shareAutoOffsetReset: OffsetReset;
+  readonly shareDeadLetterCopyEnable: boolean;
+  /** "" without a dead-letter topic. */
+  readonly shareDeadLetterTopic: string;
   readonly shareDeliveryCountLimit: number;
   readonly shareHeartbeatIntervalMs: number;
   readonly shareIsolationLevel: "read_uncommitted" | "read_committed";
@@ -31,6 +35,8 @@ export function effectiveGroupConfig(group: ConfigMap, layers: BrokerConfigLayer
     consumerSessionTimeoutMs: number("consumer.session.timeout.ms"),
     shareAssignmentIntervalMs: number("share.assignment.interval.ms"),
     shareAutoOffsetReset: reset,
+    shareDeadLetterCopyEnable: isTrue(text(DEAD_LETTER_COPY_KEY)),
+    shareDeadLetterTopic: text(DEAD_LETTER_TOPIC_KEY),
     shareDeliveryCountLimit: number("share.delivery.count.limit"),
     shareHeartbeatIntervalMs: number("share.heartbeat.interval.ms"),
     shareIsolationLevel: text("share.isolation.level") === "read_committed" ? "read_committed" : "read_uncommitted",

@@ -1,10 +1,19 @@
-import { object, text, textMap } from "../base/shape.ts";
+import { list, object, optional, text, textMap } from "../base/shape.ts";
 import type { ConfigMap } from "./config-values.ts";
+
+/** The client that changed a group's settings, as ACLs match it. */
+export interface ConfigAuthor {
+  readonly principal: string;
+  readonly groups?: readonly string[];
+  readonly host: string;
+}
 
 /** Settings of one group. In a change of metadata a row without any says that the group has none any more. */
 export interface GroupConfigRow {
   readonly group: string;
   readonly config: ConfigMap;
+  /** Brokers write dead letters with this client's permissions. Absent if no ACLs applied to the client. */
+  readonly deadLetterAuthor?: ConfigAuthor;
 }
 
 /** By the group's id. Replaced, never changed: the same map has the same content. */
@@ -23,4 +32,10 @@ export function withGroupConfigRows(before: GroupConfigs, rows: readonly GroupCo
   return after;
 }
 
-export const groupConfigRowShape = object({ group: text, config: textMap });
+export const configAuthorShape = object({ principal: text, groups: optional(list(text)), host: text });
+
+export const groupConfigRowShape = object({
+  group: text,
+  config: textMap,
+  deadLetterAuthor: optional(configAuthorShape),
+});

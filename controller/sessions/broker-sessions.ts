@@ -11,6 +11,7 @@ import {
   type ToController,
 } from "#contract/control.ts";
 import type { CopyProgress } from "#contract/copy-progress.ts";
+import type { WaitingDeadLetters } from "#contract/dead-letters.ts";
 import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { DiskShortage, MetadataVersion } from "#contract/rows.ts";
@@ -93,6 +94,10 @@ export class BrokerSessions {
 
   lacksOauthKeys(broker: BrokerId): boolean {
     return this.#sessions.get(broker)?.lacksOauthKeys === true;
+  }
+
+  waitingDeadLetters(broker: BrokerId): readonly WaitingDeadLetters[] | undefined {
+    return this.#sessions.get(broker)?.waitingDeadLetters;
   }
 
   mirrorLag(broker: BrokerId): MirrorLagSummary | undefined {
@@ -196,6 +201,7 @@ export class BrokerSessions {
           return session.break("the broker sent a message with another broker epoch");
         session.lacksOauthKeys = message.lacksOauthKeys === true;
         session.mirrorLag = message.mirrorLag;
+        session.waitingDeadLetters = message.waitingDeadLetters;
         if (message.waits !== undefined) this.#options.degradation.onReport(broker, message.waits);
         if (message.objectStore !== undefined) this.#onStore(holder, message.objectStore);
         this.#onSetAside(holder, message.setAside);

@@ -14,6 +14,8 @@ import {
   whole,
 } from "#base/shape.ts";
 import { patternTypes } from "#contract/acls.ts";
+import { waitingDeadLettersShape } from "#contract/dead-letters.ts";
+import { configAuthorShape } from "#contract/group-settings.ts";
 import { backupProgress, generation, lostRanges, pointRef, problem, restoreSource } from "#contract/backup-shapes.ts";
 import type { AdminRequest } from "#contract/admin-calls.ts";
 import type { ToController } from "#contract/control.ts";
@@ -109,6 +111,7 @@ const adminRequests: ChecksByTag<AdminRequest, "kind"> = {
         ),
         replaces: optional(flag),
         keepsMoveThrottles: optional(flag),
+        author: optional(configAuthorShape),
       }),
     ),
     validateOnly: flag,
@@ -257,6 +260,7 @@ const messages: ChecksByTag<ToController, "type"> = {
     setAside: optional(setAsideSummary),
     lacksOauthKeys: optional(flag),
     mirrorLag: optional(mirrorLagSummary),
+    waitingDeadLetters: optional(waitingDeadLettersShape),
     waits: optional(waitReport),
     objectStore: optional(brokerStore),
   }),

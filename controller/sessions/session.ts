@@ -3,6 +3,7 @@ import type { BrokerEpoch, BrokerId, Incarnation } from "#base/ids.ts";
 import { encodeLine, LineDecoder } from "#base/json-lines.ts";
 import { CONTROL_LINE_BYTES_MAX, type Registration, type ToBroker, type ToController } from "#contract/control.ts";
 import { DAMAGE_FEATURE, EVENTS_FEATURE, LOAD_FEATURE, PIECES_FEATURE } from "#contract/features.ts";
+import type { WaitingDeadLetters } from "#contract/dead-letters.ts";
 import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
 import { PieceJoiner } from "#contract/row-pieces.ts";
 import type { ByteStream } from "#ports/network.ts";
@@ -39,6 +40,7 @@ export class Session {
   lacksOauthKeys = false;
   /** From the last heartbeat. */
   mirrorLag: MirrorLagSummary | undefined;
+  waitingDeadLetters: readonly WaitingDeadLetters[] | undefined;
   readonly #joiner = new PieceJoiner();
   readonly #waiting: { readonly chunks: Iterator<Uint8Array>; readonly sizeBytes: number }[] = [];
   #waitingBytes = 0;

@@ -89,3 +89,10 @@ test("without a topic id, settings are followed only while the logs are being co
   });
   expect([...outcomes, mayBeAnotherTopic(source, local())]).toEqual([false, true, false]);
 });
+
+test("a dead-letter topic's opt-in is copied, and so is its revocation", () => {
+  const key = "errors.deadletterqueue.group.enable";
+  expect(copiedConfigOf({ [key]: "true" }).config[key]).toBe("true");
+  expect(copiedConfigOf({ [key]: "false" }).config[key]).toBeUndefined();
+  expect(copiedConfigOf({ [key]: "false" }, { [key]: "true" }).config[key]).toBe("false");
+});

@@ -3,6 +3,7 @@ import { canonicalTopicConfig, lagProblem, validateTopicConfig } from "#contract
 import type { ConfigMap } from "#contract/config-values.ts";
 import { isReservedTopic } from "#contract/internal-topics.ts";
 import { LONG_MAX } from "#contract/keys/constants.ts";
+import { DEAD_LETTER_ENABLE_KEY } from "#contract/keys/dead-letter-keys.ts";
 import { isSameTopicId, type PromotionRow, type SourceTopic } from "#contract/mirror.ts";
 import { matchesAny } from "#contract/name-patterns.ts";
 import type { MirroredTopic, MirrorStatus } from "../../client/admin/mirror-status.ts";
@@ -31,7 +32,7 @@ export const COPIED_KEYS: readonly string[] = [
   "segment.ms",
 ];
 
-export const DESCRIBED_KEYS: readonly string[] = [...COPIED_KEYS, OLD_TIMESTAMP_LIMIT];
+export const DESCRIBED_KEYS: readonly string[] = [...COPIED_KEYS, OLD_TIMESTAMP_LIMIT, DEAD_LETTER_ENABLE_KEY];
 
 export const isSelectedTopic = (patterns: readonly string[], topic: { name: string; isInternal: boolean }): boolean =>
   !topic.isInternal && !isReservedTopic(topic.name) && matchesAny(patterns, topic.name);
@@ -48,8 +49,8 @@ const settingOf = (effective: ConfigMap, key: string): string | undefined =>
 export const omitsSettings = (effective: ConfigMap): boolean =>
   COPIED_KEYS.some((key) => settingOf(effective, key) === undefined);
 
-/** The settings to copy, out of a topic's effective settings at the source. */
-export function copiedConfigOf(effective: ConfigMap): CopiedConfig {
+/** The settings to copy, out of a topic's effective settings at the source. `before` are those copied so far. */
+export function copiedConfigOf(effective: ConfigMap, before: ConfigMap = {}): CopiedConfig {
   const config: Record<string, string> = {};
   const problems: string[] = [];
   const isCompacted = effective["cleanup.policy"]?.includes("compact") === true;
@@ -64,6 +65,9 @@ export function copiedConfigOf(effective: ConfigMap): CopiedConfig {
       safe === undefined ? "the setting is not copied" : `the mirror uses "${safe}", which deletes nothing`;
     if (problem !== null) problems.push(`${problem}; ${outcome}`);
   }
+  // Kafka before 4.4 lacks this key. Its default is the same everywhere, and is copied only to revoke an opt-in.
+  const optIn = effective[DEAD_LETTER_ENABLE_KEY] ?? "false";
+  if (optIn === "true" || DEAD_LETTER_ENABLE_KEY in before) config[DEAD_LETTER_ENABLE_KEY] = optIn;
   if (lagProblem(config) !== null) {
     config["max.compaction.lag.ms"] = LONG_MAX;
     problems.push(`max.compaction.lag.ms is below min.compaction.lag.ms; the mirror uses "${LONG_MAX}"`);

@@ -118,7 +118,7 @@ export class TopicCopier {
         return local?.mirror && local.mirror.state !== "checking" ? [{ ...topic, config: local.copiedConfig }] : [];
       }
       const values = result.configs.flatMap(({ name, value }) => (value === null ? [] : [[name, value] as const]));
-      const { config, problems } = copiedConfigOf(Object.fromEntries(values));
+      const { config, problems } = copiedConfigOf(Object.fromEntries(values), mirrored.get(topic.name)?.copiedConfig);
       if (problems.length > 0) {
         const message = `${problems.join("; ")}; a value that you set in the target takes precedence`;
         issues.push({

@@ -27,7 +27,7 @@ export async function readConfigs(
 
 function differencesOf({ name, mirror, copiedConfig }: TopicPair["target"], configs: Both<ConfigMap>): Difference[] {
   const subject = { kind: "setting", name } as const;
-  const { config, problems } = copiedConfigOf(configs.source);
+  const { config, problems } = copiedConfigOf(configs.source, copiedConfig);
   const values = Object.entries(config).flatMap(([key, wanted]) => {
     const actual = canonicalTopicConfig({ [key]: configs.target[key] ?? "" })[key];
     if (actual === wanted) return [];

@@ -167,7 +167,15 @@ export const broker: readonly Layer[] = [
   {
     path: "broker/groups/share",
     // Aborted records are recognized by the headers of their batches.
-    may: [base, ports, clientState, "common/protocol", "broker/replication", "broker/coordination"],
+    may: [
+      "common/contract/dead-letters",
+      base,
+      ports,
+      clientState,
+      "common/protocol",
+      "broker/replication",
+      "broker/coordination",
+    ],
     mayNot: ["broker/groups/share/membership"],
     hint: "share partitions read through broker/replication, and keep their state through share-state-store.ts",
   },
@@ -187,6 +195,20 @@ export const broker: readonly Layer[] = [
       "broker/security",
     ],
     hint: "the registry parses schemas only through its worker, and appends and reads through broker/coordination",
+  },
+  {
+    path: "broker/dead-letters",
+    may: [
+      base,
+      contract,
+      "common/protocol",
+      "broker/context",
+      "broker/groups/share/delivery",
+      "broker/peers",
+      "broker/quotas",
+      "broker/security",
+    ],
+    hint: "dead letters are read through their share partition, and written with Produce requests",
   },
   {
     path: "broker/security",

@@ -176,6 +176,14 @@ const shareGroups = [
     })),
   }),
   graph({
+    title: "Dead letters",
+    description: "Dead letters written per second, and records whose dead letters cannot be written.",
+    lines: [
+      { query: `sum(rate(tidemark_share_dead_letters_total${c}[$__rate_interval]))`, legend: "written" },
+      { query: `sum by (cause) (tidemark_share_waiting_dead_letters${c})`, legend: "waiting: {{cause}}" },
+    ],
+  }),
+  graph({
     title: "Share group members",
     description: "Share sessions, and acquired records that are not yet acknowledged.",
     lines: [

@@ -15,7 +15,7 @@ import { NO_QUOTAS } from "#contract/quotas.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import { StateMemory } from "../../broker/client-state/state-memory.ts";
 import { addFetchSessionMetrics } from "../../broker/fetch-sessions/fetch-sessions.ts";
-import { addShareMetrics, ShareCounts } from "../../broker/groups/share/delivery/share-counts.ts";
+import { addDeadLetterMetrics, addShareMetrics, ShareCounts } from "../../broker/groups/share/delivery/share-counts.ts";
 import { handlers } from "../../broker/handlers/table.ts";
 import { ApiMetrics } from "../../broker/http/api/api-metrics.ts";
 import { schemaCacheCounters } from "../../broker/http/api/registry/schema-cache.ts";
@@ -75,6 +75,8 @@ function brokerMetrics(): Metrics {
   const rackTraffic = new RackTraffic(0 as BrokerId, { broker: () => undefined });
   addRackMetrics(metrics, { fetch: rackTraffic, replication: rackTraffic });
   addShareMetrics(metrics, { size: 1, table: { lockCount: 1, counts: new ShareCounts() } });
+  const waiting = [{ group: "g", topic: "t", cause: "TopicMissing", records: 1 }];
+  addDeadLetterMetrics(metrics, { waiting, writtenCount: 1 });
   addReplicaMetrics(metrics, { replicas: () => [replica], traffics: () => [["orders", new TopicTraffic()]] });
   const lag = { sourceHighWatermark: FIRST_OFFSET, lagRecords: 0, lagMs: 0, heartbeatAgeMs: 0 };
   addMirrorMetrics(metrics, {

@@ -53,6 +53,14 @@ export const cases: readonly Case[] = [
     labels: managed,
   },
   {
+    alert: "TidemarkDeadLettersWaiting",
+    series: { [`tidemark_share_waiting_dead_letters{${broker},cause="TopicMissing"}`]: "3x10 stale" },
+    waitsAtMinute: 4,
+    firesAtMinute: 6,
+    clearAtMinute: 13,
+    labels: { ...cluster, cause: "TopicMissing" },
+  },
+  {
     alert: "TidemarkHealingBlocked",
     series: {
       [`tidemark_controller_healing_blocked_partitions{${controller},reason="NoSpareBroker"}`]: "9x15 stale",

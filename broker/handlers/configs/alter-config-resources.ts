@@ -35,7 +35,8 @@ export async function alterConfigResources<Asked extends Named>(
     keyOf: (asked) => keyOf(asked),
     namedTwice: "the resource appears more than once in the request",
     proposalOf: (asked) => configDenial(call, "ALTER_CONFIGS", asked) ?? alterationOf(asked, changesOf),
-    decide: async (resources) => {
+    decide: async (alterations) => {
+      const resources = alterations.map((one) => (one.kind === "group" ? withAuthor(one, { broker, call }) : one));
       const response = await askController(broker, { kind: "alterConfigs", resources, validateOnly }, TIMEOUT_MS);
       return response.kind === "failed" ? response : response.resources;
     },
@@ -45,6 +46,18 @@ export async function alterConfigResources<Asked extends Named>(
     const { errorCode, errorMessage } = outcomes.get(key)!;
     return { errorCode, errorMessage, resourceType, resourceName };
   });
+}
+
+function withAuthor(
+  alteration: Alteration,
+  { broker, call }: { broker: BrokerContext; call: Call<unknown> },
+): Alteration {
+  const { client = null } = call;
+  if (client === null || broker.access === null) return alteration;
+  // A token can have 1,000 groups, which would bloat the metadata.
+  const groups = broker.access.effectiveGroups(client.groups ?? []);
+  const author = { principal: client.principal, ...(groups.length > 0 && { groups }), host: client.host };
+  return { ...alteration, author };
 }
 
 /** The changes that the controller is asked for, or why this broker refuses. */

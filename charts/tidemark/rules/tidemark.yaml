@@ -74,6 +74,16 @@ groups:
           summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: {{ $value }} partitions have several replicas on one node'
           description: 'The failure of that node can take these partitions below min.insync.replicas, or offline.'
           runbook_url: RUNBOOKS/tidemark-replicas-share-node.md
+      - alert: TidemarkDeadLettersWaiting
+        expr: |-
+          sum by (namespace, tidemark_cluster, cause) (tidemark_share_waiting_dead_letters) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: {{ $value }} dead letters cannot be written ({{ $labels.cause }})'
+          description: 'Their records wait. A share group stops reading a partition once its window of records is full.'
+          runbook_url: RUNBOOKS/tidemark-dead-letters-waiting.md
       - alert: TidemarkHealingBlocked
         expr: |-
           max by (tidemark_namespace, tidemark_cluster, reason) (tidemark_controller_healing_blocked_partitions{reason!~"Disabled|TopicExcluded"}) > 0

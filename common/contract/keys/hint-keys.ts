@@ -15,12 +15,6 @@ export const hintKeys: ConfigKeyDrafts = {
     isHint: true,
     doc: "Has no effect: lz4 always uses its fast level. Consumers read the same records.",
   },
-  "errors.deadletterqueue.group.enable": {
-    type: "boolean",
-    defaultValue: "false",
-    isHint: true,
-    doc: "Has no effect: share groups have no dead-letter topic.",
-  },
   preallocate: {
     type: "boolean",
     defaultValue: "false",

@@ -1,5 +1,6 @@
 import type { ConfigKeyDrafts } from "../config-key.ts";
 import { HOUR_MS, LONG_MAX, MINUTE_MS, RECORD_BYTES_MAX } from "./constants.ts";
+import { deadLetterTopicKeys } from "./dead-letter-keys.ts";
 import { hintKeys } from "./hint-keys.ts";
 import { tieringTopicKeys } from "./tiering-keys.ts";
 
@@ -15,6 +16,7 @@ const flushMs = ["log.flush.interval.ms", "log.flush.scheduler.interval.ms"] as 
 
 /** All topic keys of Kafka. Each can be changed while the topic is in use. */
 export const topicKeys: ConfigKeyDrafts = {
+  ...deadLetterTopicKeys,
   ...hintKeys,
   ...tieringTopicKeys,
   "cleanup.policy": {

@@ -9,6 +9,7 @@ import { MIN_ISR_KEY } from "#contract/size-defaults.ts";
 import { applyAll, draftOf } from "../apply.ts";
 import { isUserTopic } from "#contract/internal-topics.ts";
 import type { Change } from "../changes.ts";
+import { deadLetterObstacle, withDeadLetterAuthor } from "../dead-letter-settings.ts";
 import type { Decision } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { minIsrOf, minIsrSettingOf, withMinIsr } from "../min-isr.ts";
@@ -108,10 +109,14 @@ function withoutPendingMinIsr(topic: TopicRow, { changes }: Asked): TopicRow {
 /** A group can have settings without having members. Its row is added to `altered` if the request changes it. */
 function alterGroup(state: State, asked: Asked, altered: Map<string, GroupConfigRow>): Outcome {
   const { name: group, changes } = asked;
-  const before = (altered.get(group) ?? state.groupConfigs.get(group))?.config ?? {};
-  const outcome = changeGroupConfig(asked.replaces === true ? {} : before, changes, topicLayers(state));
+  const before = altered.get(group) ?? state.groupConfigs.get(group) ?? { group, config: {} };
+  const outcome = changeGroupConfig(asked.replaces === true ? {} : before.config, changes, topicLayers(state));
   if (outcome.kind === "refused") return { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: outcome.reason };
-  if (!isSame(before, outcome.config)) altered.set(group, { group, config: outcome.config });
+  const obstacle = deadLetterObstacle(state, outcome.config, asked);
+  if (obstacle !== null) return { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: obstacle };
+  const row = withDeadLetterAuthor(before, outcome.config, asked);
+  const isSameAuthor = JSON.stringify(before.deadLetterAuthor) === JSON.stringify(row.deadLetterAuthor);
+  if (!isSame(before.config, row.config) || !isSameAuthor) altered.set(group, row);
   return { errorCode: kafkaErrors.NONE, errorMessage: null };
 }
 

@@ -40,6 +40,7 @@ import { planHold } from "./plans/hold-plan.ts";
 import type { NodeRacks } from "./observation/node-racks.ts";
 import { type CertificatesObserved, ListenerCertificates } from "./certificates/listener-certificates.ts";
 import { recoveryRefusal } from "./status/recovery-request.ts";
+import { deadLetterWarning } from "./status/dead-letter-warning.ts";
 import { setAsideWarning } from "./status/set-aside-warning.ts";
 import { SecretWriter } from "./certificates/secret-writer.ts";
 import { presentReplicasOf, updateRevisionOf } from "./plans/stateful-set-plan.ts";
@@ -155,6 +156,7 @@ export class ReconciledCluster {
     const lacksCertificate = isControlled && !hasCertificate && !isPaused(cluster) && !unread.has("Secret");
     let hasFailed = (!isControlled && !isPreceded) || lacksCertificate;
     this.#answer(cluster, "RecordsSetAside", setAsideWarning(observed.status?.brokers ?? []));
+    this.#answer(cluster, "DeadLettersWaiting", deadLetterWarning(observed.status?.brokers ?? []));
     this.#answer(cluster, "HotPartition", hotPartitionWarning(observed.status?.balancing));
     this.#answer(cluster, "NewerBackupExists", newerBackupExistsOf(cluster, observed.status)?.message ?? null);
     const { conditionState: storage } = facts.storage;

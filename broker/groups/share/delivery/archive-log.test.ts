@@ -13,6 +13,7 @@ import type { ShareSettings } from "./share-settings.ts";
 
 const KEY = { group: "mailers", topicId: "1".padStart(32, "0") as TopicId, partition: 0 };
 const SETTINGS: ShareSettings = {
+  shareDeadLetterTopic: "",
   shareDeliveryCountLimit: 2,
   sharePartitionMaxRecordLocks: 20,
   shareRecordLockDurationMs: 1000,
@@ -27,7 +28,12 @@ function harness() {
   const lines: Record<string, unknown>[] = [];
   const logger: Logger = { ...silent, warn: (_, fields = {}) => void lines.push(fields) };
   const ports = { clock, deadlines, logger, store: new FakeStateStore() };
-  const table = new SharePartitions({ ...ports, settings: () => SETTINGS, topicName: () => "mails" });
+  const table = new SharePartitions({
+    ...ports,
+    loadLetterWriter: () => Promise.reject(new Error("no dead letters are expected")),
+    settings: () => SETTINGS,
+    topicName: () => "mails",
+  });
   const archive = (offset: number, key = KEY): void =>
     table.archiveLog.add(key, { firstOffset: offset as Offset, lastOffset: offset as Offset });
   return { clock, deadlines, lines, table, archive };

@@ -1,8 +1,18 @@
 import { assert } from "#base/assert.ts";
 import { higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 
-/** What has become of a record in a group. The numbers are Kafka's: the share coordinator stores them. */
-export const recordStates = { available: 0, acquired: 1, acknowledged: 2, archived: 4 } as const;
+/**
+ * What has become of a record in a group. The first four numbers are Kafka's: the share coordinator stores them. A
+ * record that is `rejected`, or has `exhausted` its deliveries, is *archiving*: it waits for its dead letter.
+ */
+export const recordStates = {
+  available: 0,
+  acquired: 1,
+  acknowledged: 2,
+  archived: 4,
+  rejected: 5,
+  exhausted: 6,
+} as const;
 export type RecordState = (typeof recordStates)[keyof typeof recordStates];
 
 /** Records that were handed out together. */
@@ -21,12 +31,15 @@ export interface RecordRun {
   readonly deliveryCount: number;
   /** Of acquired records; else null. */
   readonly lock: Lock | null;
-  /** What becomes of acquired records once that is stored; null when nothing is being stored. */
+  /** What becomes of acquired or archiving records once that is stored; null when nothing is being stored. */
   readonly next: Exclude<RecordState, typeof recordStates.acquired> | null;
 }
 
 export const hasEnded = (state: RecordState | null): boolean =>
   state === recordStates.acknowledged || state === recordStates.archived;
+
+export const isArchiving = (state: RecordState | null): boolean =>
+  state === recordStates.rejected || state === recordStates.exhausted;
 
 const countOf = ({ first, last }: RecordRun): number => last - first + 1;
 

@@ -1,4 +1,5 @@
 import type { Metrics } from "#base/metrics.ts";
+import type { LetterWriter } from "./dead-letter-queue.ts";
 import type { AcquiredRecords } from "./share-partition-state.ts";
 import type { StateBatch } from "./share-state-store.ts";
 
@@ -52,5 +53,25 @@ export function addShareMetrics(metrics: Metrics, sessions: Counted): void {
     "tidemark_share_given_up_records_total",
     "Records archived because they reached the share group's delivery count limit. They are not delivered again.",
     () => counts.givenUp,
+  );
+}
+
+export function addDeadLetterMetrics(metrics: Metrics, writer: Pick<LetterWriter, "waiting" | "writtenCount">): void {
+  metrics.counterOf(
+    "tidemark_share_dead_letters_total",
+    "Dead letters that this broker has written for share groups.",
+    () => writer.writtenCount,
+  );
+  metrics.gauge(
+    "tidemark_share_waiting_dead_letters",
+    "Records that a share group has given up, and whose dead letters cannot be written.",
+    () =>
+      Array.from(
+        Map.groupBy(writer.waiting, ({ cause }) => cause),
+        ([cause, waiting]) => ({
+          labels: { cause },
+          value: waiting.reduce((sum, { records }) => sum + records, 0),
+        }),
+      ),
   );
 }

@@ -21,6 +21,7 @@ const STEPS = 150;
 const NOT_AVAILABLE = 15;
 
 const SETTINGS: ShareSettings = {
+  shareDeadLetterTopic: "",
   shareDeliveryCountLimit: DELIVERIES_MAX,
   sharePartitionMaxRecordLocks: 20,
   shareRecordLockDurationMs: LOCK_MS,
@@ -135,7 +136,14 @@ class Life {
     for (const batch of this.#batches) replica.append(batch);
     replica.commit();
     const ports = { clock, logger: silent, deadlines: this.#deadlines, store, settings: () => SETTINGS };
-    return { replica, table: new SharePartitions({ ...ports, topicName: () => "t" }) };
+    return {
+      replica,
+      table: new SharePartitions({
+        ...ports,
+        loadLetterWriter: () => Promise.reject(new Error("no dead letters are expected")),
+        topicName: () => "t",
+      }),
+    };
   }
 
   async step(): Promise<void> {

@@ -2,15 +2,9 @@ import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { higherOffset, type Offset } from "#base/ids.ts";
 import { Acquisition, type AcquisitionLimits, type OfferedBatches } from "./acquisition-state.ts";
-import {
-  hasEnded,
-  type Lock,
-  type RecordRun,
-  RecordRuns,
-  type RecordState,
-  recordStates,
-} from "./record-runs-state.ts";
+import { hasEnded, isArchiving, type Lock, type RecordRun, RecordRuns, recordStates } from "./record-runs-state.ts";
 import type { StateBatch } from "./share-state-store.ts";
+import { loadedState, storedBatch } from "./stored-runs-state.ts";
 
 /** How a client acknowledges acquired records. The numbers are Kafka's. */
 export const acknowledgeTypes = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;
@@ -38,7 +32,7 @@ export interface StateChange {
 
 type Next = NonNullable<RecordRun["next"]>;
 
-const { available, acquired, acknowledged, archived } = recordStates;
+const { available, acquired, acknowledged, archived, rejected, exhausted } = recordStates;
 
 /**
  * The delivery state of one partition's records in a share group. All records below `start` are acknowledged or
@@ -46,9 +40,14 @@ const { available, acquired, acknowledged, archived } = recordStates;
  *
  * Records that a member releases, or whose lock has expired, stay acquired until the change is stored: no other member
  * gets them while their state is being written. If the write fails, the acknowledgement is rolled back.
+ *
+ * In a group with a dead-letter topic, a record that is given up is archiving until `archive` is called for it.
  */
 export class SharePartitionState {
   readonly #runs: RecordRuns;
+
+  /** Whether the group has a dead-letter topic at the moment. */
+  hasDeadLetterTopic: () => boolean = () => false;
 
   constructor(start: Offset) {
     this.#runs = new RecordRuns(start);
@@ -60,9 +59,7 @@ export class SharePartitionState {
     for (const batch of batches) {
       if (batch.lastOffset < startOffset) continue;
       state.#runs.extendTo(batch.lastOffset);
-      const stored = storedState(batch.deliveryState);
-      const deliveryCount = hasEnded(stored) ? 0 : batch.deliveryCount;
-      state.#runs.update(batch.firstOffset, batch.lastOffset, (run) => ({ ...run, state: stored, deliveryCount }));
+      state.#runs.update(batch.firstOffset, batch.lastOffset, (run) => ({ ...run, ...loadedState(batch) }));
     }
     state.#advance();
     return state;
@@ -84,6 +81,15 @@ export class SharePartitionState {
   /** Number of acquired records. */
   get acquiredCount(): number {
     return this.#runs.acquiredCount;
+  }
+
+  /** The archiving records whose dead letters are not committed yet, in offset order. */
+  get awaitingLetters(): readonly RecordRun[] {
+    return this.#runs.all.filter(({ state, next }) => isArchiving(state) && next === null);
+  }
+
+  get hasArchiving(): boolean {
+    return this.#runs.all.some(({ state }) => isArchiving(state));
   }
 
   /** The first deliverable record: a released record, or the next record of the log. */
@@ -151,12 +157,33 @@ export class SharePartitionState {
         const last = types.length === 1 ? lastOffset : firstOffset + to - 1;
         this.#change((firstOffset + from) as Offset, last as Offset, (run) => {
           if (type === acknowledgeTypes.renew) return { ...run, lock: by.renewed };
-          return ending(run, { next: nextFor(type), deliveriesMax: by.deliveriesMax, changes });
+          return ending(run, this.#nextFor(type, run, by.deliveriesMax), changes);
         });
         from = to;
       }
     }
     return { errorCode: 0, changes };
+  }
+
+  #nextFor(type: number, run: RecordRun, deliveriesMax: number): Next {
+    if (type === acknowledgeTypes.accept) return acknowledged;
+    if (type === acknowledgeTypes.release) return this.#released(run, deliveriesMax);
+    return type === acknowledgeTypes.reject && this.hasDeadLetterTopic() ? rejected : archived;
+  }
+
+  /** A run at the delivery count limit is given up instead of released. */
+  #released({ deliveryCount }: RecordRun, deliveriesMax: number): Next {
+    if (deliveryCount < deliveriesMax) return available;
+    return this.hasDeadLetterTopic() ? exhausted : archived;
+  }
+
+  /** The archiving records from `first` to `last` have their dead letters, or need none. */
+  archive(first: Offset, last: Offset): readonly StateBatch[] {
+    const changes: StateBatch[] = [];
+    this.#change(first, last, (run) =>
+      isArchiving(run.state) && run.next === null ? ending(run, archived, changes) : run,
+    );
+    return changes;
   }
 
   #check({ firstOffset, lastOffset }: Acknowledgement, memberId: string): number {
@@ -189,7 +216,7 @@ export class SharePartitionState {
       if (lock === null) return run;
       // The lock is marked as expired, so that the record does not return to the member if the write fails.
       return run.next === null
-        ? ending({ ...run, lock }, { next: available, deliveriesMax, changes })
+        ? ending({ ...run, lock }, this.#released(run, deliveriesMax), changes)
         : { ...run, lock };
     });
     return changes;
@@ -224,19 +251,31 @@ export class SharePartitionState {
   ): void {
     for (const { firstOffset, lastOffset } of changes) {
       this.#change(firstOffset, lastOffset, (run) => {
-        if (run.next === null || run.lock === null) return run;
+        if (run.next === null) return run;
+        // If the write has failed, the next leader may repeat the dead letters.
+        if (run.lock === null) return { ...run, state: run.next, deliveryCount: 0, next: null };
         if (!as.isStored && run.lock.dueMs > as.nowMs) return { ...run, next: null };
-        const released = run.deliveryCount >= as.deliveriesMax ? archived : available;
-        const state = as.isStored ? run.next : released;
+        const state = as.isStored ? run.next : this.#released(run, as.deliveriesMax);
         return { ...run, state, deliveryCount: hasEnded(state) ? 0 : run.deliveryCount, lock: null, next: null };
       });
     }
     this.#advance();
   }
 
-  /** The log starts at `logStart`: retention or DeleteRecords has removed the earlier records. */
+  /**
+   * The log starts at `logStart`: retention or DeleteRecords has removed the earlier records. Those that await a dead
+   * letter stay, and so do acquired records that may yet need one.
+   */
   moveStart(logStart: Offset): void {
-    this.#runs.moveStart(logStart);
+    const keepsAcquired = this.hasDeadLetterTopic();
+    const kept = this.#runs.all.find(
+      ({ state, next }) => isArchiving(state) || isArchiving(next) || (keepsAcquired && state === acquired),
+    );
+    if (kept === undefined || kept.first >= logStart) this.#runs.moveStart(logStart);
+    else {
+      this.#runs.extendTo((logStart - 1) as Offset);
+      this.#leaveOut(this.start, (logStart - 1) as Offset);
+    }
     this.#advance();
   }
 
@@ -257,6 +296,8 @@ function assertTransition(before: RecordRun, after: RecordRun): void {
   if (before.state === available) {
     const isDelivered = after.state === acquired && after.deliveryCount === before.deliveryCount + 1;
     assert(isDelivered || after.state === archived, "an available record is delivered once more, or archived");
+  } else if (isArchiving(before.state)) {
+    assert((after.next ?? after.state) === archived, "an archiving record is never delivered again");
   } else if (after.state === acquired) {
     assert(after.lock?.memberId === before.lock?.memberId, "a lock never passes to another member");
     const isReplaced = before.next !== null && after.next !== null && after.next !== before.next;
@@ -264,22 +305,9 @@ function assertTransition(before: RecordRun, after: RecordRun): void {
   } else assert(before.next !== null, "an acquired record changes its state only after a write");
 }
 
-/** Kafka's state 3 is for records that are being moved to a dead-letter topic. */
-const storedState = (state: number): RecordState => (state === available || state === acknowledged ? state : archived);
-
-const nextFor = (type: number): Next => {
-  if (type === acknowledgeTypes.accept) return acknowledged;
-  return type === acknowledgeTypes.release ? available : archived;
-};
-
-/** An acquired run that is to become `next`. A run at the delivery count limit is archived instead of released. */
-function ending(
-  run: RecordRun,
-  to: { readonly next: Next; readonly deliveriesMax: number; readonly changes: StateBatch[] },
-): RecordRun {
-  const { first: firstOffset, last: lastOffset, deliveryCount } = run;
-  const next = to.next === available && deliveryCount >= to.deliveriesMax ? archived : to.next;
-  to.changes.push({ firstOffset, lastOffset, deliveryState: next, deliveryCount });
+/** A run that is to become `next`. The batch that stores this is added to `changes`. */
+function ending(run: RecordRun, next: Next, changes: StateBatch[]): RecordRun {
+  changes.push(storedBatch(run, next));
   return { ...run, next };
 }
 

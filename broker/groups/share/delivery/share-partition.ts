@@ -10,8 +10,9 @@ import type { HeldTerm, HostedReplica } from "../../../replication/hosted-replic
 import type { ReplicaListener } from "../../../replication/replica.ts";
 import type { ReadResult } from "../../../replication/replica-answers.ts";
 import type { ArchiveLog } from "./archive-log.ts";
+import type { DeadLetterQueue, DeadLetterSource } from "./dead-letter-queue.ts";
 import { batchesOf, ReadBatches } from "./read-batches.ts";
-import { recordStates } from "./record-runs-state.ts";
+import type { RecordRun } from "./record-runs-state.ts";
 import { findBeginning } from "./share-beginning.ts";
 import type { ShareCounts } from "./share-counts.ts";
 import {
@@ -23,6 +24,7 @@ import {
 import type { ShareSettings } from "./share-settings.ts";
 import type { ShareKey, ShareStateStore, StateBatch } from "./share-state-store.ts";
 import { isVoid, StateWriter } from "./state-writer.ts";
+import { reachesLimit } from "./stored-runs-state.ts";
 
 export interface SharePorts {
   readonly clock: Clock;
@@ -31,6 +33,7 @@ export interface SharePorts {
   readonly store: ShareStateStore;
   readonly counts: ShareCounts;
   readonly archiveLog: ArchiveLog;
+  readonly deadLetters: Pick<DeadLetterQueue, "add">;
   /** Where the memory of share partitions is counted. */
   readonly memory: { count(bytes: number): void; admitsRuns(): boolean };
   /** As they are now. */
@@ -86,7 +89,7 @@ const NOTHING: ShareDelivery = { errorCode: 0, records: [], acquired: [] };
  * One partition as one share group reads it, at the partition's leader and for as long as that leads. The state is read
  * from the store first. What members acknowledge is answered once it is stored.
  */
-export class SharePartition implements ReplicaListener {
+export class SharePartition implements ReplicaListener, DeadLetterSource {
   readonly key: ShareKey;
   readonly #term: HeldTerm;
   /** Number of sessions that read it. */
@@ -136,6 +139,23 @@ export class SharePartition implements ReplicaListener {
   /** Number of records that members have. */
   get lockCount(): number {
     return this.#state?.acquiredCount ?? 0;
+  }
+
+  get replica(): HostedReplica {
+    return this.#replica;
+  }
+
+  get awaitingLetters(): readonly RecordRun[] {
+    return this.#isOver ? [] : (this.#state?.awaitingLetters ?? []);
+  }
+
+  archive(ranges: readonly Pick<RecordRun, "first" | "last">[]): void {
+    const state = this.#state;
+    if (state === null || this.#isOver) return;
+    this.#writer?.write(
+      ranges.flatMap(({ first, last }) => state.archive(first, last)),
+      () => {},
+    );
   }
 
   onReplicaChange(): void {
@@ -192,6 +212,7 @@ export class SharePartition implements ReplicaListener {
       if (errorCode !== 0 || this.#isOver) return errorCode;
     }
     this.#state = state;
+    state.hasDeadLetterTopic = () => this.#settings.shareDeadLetterTopic !== "";
     this.#measure();
     this.#stateEpoch = stateEpoch;
     this.#writer = new StateWriter(this.#ports, {
@@ -203,6 +224,7 @@ export class SharePartition implements ReplicaListener {
       onSettled: () => this.#settled(),
     });
     state.moveStart(this.#replica.log.logStart);
+    if (state.hasArchiving) this.#ports.deadLetters.add(this);
     this.#storeStartLater();
     this.#offer();
     return 0;
@@ -211,6 +233,10 @@ export class SharePartition implements ReplicaListener {
   /** One more session reads it, until `leave`. */
   join(): void {
     this.#readers++;
+    this.checkState();
+  }
+
+  checkState(): void {
     if (this.#state !== null && !this.#isChecking) void this.#check();
   }
 
@@ -222,7 +248,7 @@ export class SharePartition implements ReplicaListener {
 
   /** Locks of members that may come back last, and what they say is written to the end. */
   #endUnused(): void {
-    if (this.#isOver || this.#readers > 0 || this.lockCount > 0) return;
+    if (this.#isOver || this.#readers > 0 || this.lockCount > 0 || this.#state?.hasArchiving === true) return;
     // Otherwise a group whose sessions are shorter than START_MS would keep its lag.
     this.#writer?.writeStart();
     this.end();
@@ -346,7 +372,7 @@ export class SharePartition implements ReplicaListener {
   #write(changes: readonly StateBatch[], done: (errorCode: number) => void): void {
     const deliveriesMax = this.#settings.shareDeliveryCountLimit;
     for (const change of changes) {
-      if (change.deliveryState !== recordStates.archived || change.deliveryCount < deliveriesMax) continue;
+      if (!reachesLimit(change, deliveriesMax)) continue;
       // Reported before the write, because a write that fails may still have been stored.
       this.#ports.counts.noteGivenUp(change);
       this.#ports.archiveLog.add(this.key, change);
@@ -356,6 +382,7 @@ export class SharePartition implements ReplicaListener {
 
   #settled(): void {
     this.#measure();
+    if (this.#state?.hasArchiving === true) this.#ports.deadLetters.add(this);
     // A lock stands again whose acknowledgement could not be stored.
     if (this.#lockDeadline === null && this.lockCount > 0) this.#watchNextLock();
     this.#storeStartLater();

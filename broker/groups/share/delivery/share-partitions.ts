@@ -2,6 +2,7 @@ import { partitionKey, type PartitionIndex } from "#base/ids.ts";
 import { type StatePool, unlimitedPool } from "../../../client-state/state-pool.ts";
 import type { HostedReplica } from "../../../replication/hosted-replica.ts";
 import { ArchiveLog, type ArchiveLogPorts } from "./archive-log.ts";
+import { DeadLetterQueue, type DeadLetterQueuePorts } from "./dead-letter-queue.ts";
 import { ShareCounts } from "./share-counts.ts";
 import { SharePartition, type SharePorts, sharePartitionBytes } from "./share-partition.ts";
 import type { ShareKey } from "./share-state-store.ts";
@@ -13,6 +14,7 @@ const nameOf = ({ group, topicId, partition }: ShareKey): string =>
 export class SharePartitions {
   readonly counts = new ShareCounts();
   readonly archiveLog: ArchiveLog;
+  readonly deadLetters: DeadLetterQueue;
   /** For share partitions and share sessions. */
   readonly pool: StatePool;
   memoryBytes = 0;
@@ -20,10 +22,13 @@ export class SharePartitions {
   readonly #all = new Map<string, SharePartition>();
 
   constructor(
-    ports: Omit<SharePorts, "counts" | "memory" | "archiveLog"> & ArchiveLogPorts,
+    ports: Omit<SharePorts, "counts" | "memory" | "archiveLog" | "deadLetters"> &
+      ArchiveLogPorts &
+      DeadLetterQueuePorts,
     pool: StatePool = unlimitedPool("share_sessions"),
   ) {
     this.archiveLog = new ArchiveLog(ports);
+    this.deadLetters = new DeadLetterQueue(ports);
     this.pool = pool;
     pool.add(this);
     const memory = {
@@ -32,7 +37,7 @@ export class SharePartitions {
       },
       admitsRuns: () => pool.admitsToLimit(1),
     };
-    this.#ports = { ...ports, counts: this.counts, archiveLog: this.archiveLog, memory };
+    this.#ports = { ...ports, counts: this.counts, archiveLog: this.archiveLog, deadLetters: this.deadLetters, memory };
   }
 
   /** Whether `join` may be called: the partition is open already, or there is memory for it. */

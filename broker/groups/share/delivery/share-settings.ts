@@ -1,5 +1,7 @@
 /** What share partitions go by of their group's configuration. */
 export interface ShareSettings {
+  /** "" without a dead-letter topic. */
+  readonly shareDeadLetterTopic: string;
   /** A record that was handed out so often and comes back is archived. */
   readonly shareDeliveryCountLimit: number;
   /** Members have at most so many records of a partition. The last batch may exceed it. */

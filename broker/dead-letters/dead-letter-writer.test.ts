@@ -1,0 +1,309 @@
+import { randomBytes } from "node:crypto";
+import { afterEach, describe, expect, test } from "@jest/globals";
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { Offset, PartitionEpoch } from "#base/ids.ts";
+import {
+  DEAD_LETTER_COPY_KEY,
+  DEAD_LETTER_CREATE_KEY,
+  DEAD_LETTER_ENABLE_KEY,
+  DEAD_LETTER_TOPIC_KEY,
+} from "#contract/keys/dead-letter-keys.ts";
+import { BATCH_HEADER_BYTES } from "#protocol/records/record-batch.ts";
+import { acknowledgeTypes } from "../groups/share/delivery/share-partition-state.ts";
+import { idOf } from "../testing/test-broker.ts";
+import { KEY, LetterScene, OPT_IN } from "./testing/letter-scene.ts";
+
+const { accept, release, reject, gap } = acknowledgeTypes;
+const COPIES = { [DEAD_LETTER_COPY_KEY]: "true" };
+/** Long enough for a wait to be reported, and for a retry after the longest backoff. */
+const RETRIES_MS = 20_000;
+
+let scene: LetterScene;
+
+function begin(...options: ConstructorParameters<typeof LetterScene>): void {
+  scene = new LetterScene(...options);
+}
+
+afterEach(() => expect(scene.broker.bugs).toEqual([]));
+
+describe("a dead letter", () => {
+  test("of a rejected record has Kafka's headers, and no contents by default", async () => {
+    begin();
+    scene.addTopic();
+    await scene.reject(["a"]);
+    const headers = {
+      "__dlq.errors.topic": "t",
+      "__dlq.errors.partition": "0",
+      "__dlq.errors.offset": "0",
+      "__dlq.errors.group": "g",
+      "__dlq.errors.delivery.count": "1",
+      "__dlq.errors.message": "Offset rejected by client.",
+    };
+    expect(scene.letters).toEqual([{ key: null, value: null, headers }]);
+    expect(await scene.start()).toBe(1);
+  });
+
+  test("is written at the delivery count limit, but not for accepted records or gaps", async () => {
+    begin();
+    scene.addTopic();
+    scene.configure({ "share.delivery.count.limit": "2" });
+    scene.produce(["a", "b", "c"]);
+    await scene.open();
+    await scene.acquire();
+    await scene.acknowledge(accept, [0, 0]);
+    await scene.acknowledge(gap, [1, 1]);
+    await scene.acknowledge(release, [2, 2]);
+    expect([await scene.acquire(), scene.offsets]).toEqual(["2-2", []]);
+    await scene.pass(60_000);
+    expect(scene.offsets).toEqual([2]);
+    expect(scene.letters[0]?.headers).toMatchObject({
+      "__dlq.errors.delivery.count": "2",
+      "__dlq.errors.message": "Offset delivery count exceeded the threshold.",
+    });
+  });
+
+  test("is written even if the end of the last lock cannot be stored", async () => {
+    begin();
+    scene.addTopic();
+    scene.store.put(KEY, {
+      startOffset: 0,
+      batches: [{ firstOffset: 0 as Offset, lastOffset: 0 as Offset, deliveryState: 0, deliveryCount: 4 }],
+    });
+    scene.produce(["a"]);
+    await scene.open();
+    await scene.acquire();
+    scene.store.errorCode = kafkaErrors.COORDINATOR_NOT_AVAILABLE;
+    await scene.pass(60_000);
+    expect(scene.offsets).toEqual([0]);
+  });
+
+  test.each(["none", "zstd"] as const)("has the key and value on request (compression %s)", async (compression) => {
+    begin();
+    scene.addTopic();
+    scene.configure(COPIES);
+    await scene.reject(["a", "b"], { compression });
+    expect(scene.letters).toMatchObject([
+      { key: "k", value: "a" },
+      { key: "k", value: "b" },
+    ]);
+  });
+
+  test("has only headers if the record is too large for the topic", async () => {
+    begin();
+    scene.addTopic({ config: { "max.message.bytes": "1000" } });
+    scene.configure(COPIES);
+    await scene.reject(["a", "x".repeat(900), "y".repeat(500), "z".repeat(500)]);
+    expect(scene.letters.map(({ value }) => value?.length ?? null)).toEqual([1, null, 500, 500]);
+  });
+
+  test("has only headers if the topic's leader finds the record too large", async () => {
+    begin();
+    scene.addTopic();
+    scene.configure(COPIES);
+    const { ask } = scene.broker;
+    scene.broker.ask = (id, question) => {
+      const [{ partitionData }] = question.body["topicData"] as [{ partitionData: [{ records: Uint8Array }] }];
+      scene.destination!.refusal = partitionData[0].records.length > 1000 ? kafkaErrors.MESSAGE_TOO_LARGE : 0;
+      return ask(id, question);
+    };
+    await scene.reject(["a", randomBytes(2000), "b"]);
+    expect(scene.letters.map(({ value }) => value)).toEqual(["a", null, "b"]);
+  });
+
+  test("has only headers if the record's batch cannot be decompressed", async () => {
+    begin();
+    scene.configure(COPIES);
+    await scene.reject(["a"], { compression: "gzip" });
+    await scene.reject(["b"]);
+    scene.source.kept[0]!.bytes.fill(7, BATCH_HEADER_BYTES);
+    scene.addTopic();
+    await scene.pass(RETRIES_MS);
+    expect(scene.letters.map(({ value }) => value)).toEqual([null, "b"]);
+  });
+
+  test("has only headers if the record expires while it waits, or while a member has it", async () => {
+    begin();
+    scene.configure(COPIES);
+    await scene.reject(["a"]);
+    scene.produce(["b"]);
+    await scene.acquire();
+    scene.produce(["never delivered"]);
+    scene.source.deleteRecords(3 as Offset, { timeoutMs: 0 }, () => {});
+    scene.source.notify();
+    await scene.acknowledge(reject, [1, 1]);
+    await scene.reject(["d"]);
+    await scene.open();
+    scene.addTopic();
+    await scene.pass(RETRIES_MS);
+    expect([scene.offsets, scene.letters.map(({ value }) => value)]).toEqual([
+      [0, 1, 3],
+      [null, null, "d"],
+    ]);
+    expect(await scene.start()).toBe(4);
+  });
+
+  test("is not written for a record of the group's own dead-letter topic", async () => {
+    begin({ sourceName: "dlq.g" });
+    await scene.reject(["a"]);
+    expect([scene.source.logEnd, await scene.start()]).toEqual([1, 1]);
+  });
+});
+
+describe("a record that is given up", () => {
+  test("is archived only when its letter is committed, and a new leader repeats the letter", async () => {
+    begin();
+    scene.addTopic();
+    scene.commits = false;
+    await scene.reject(["a"]);
+    expect([scene.offsets, await scene.start()]).toEqual([[0], 0]);
+    await scene.open();
+    expect(await scene.acquire()).toBe("");
+    scene.commits = true;
+    await scene.pass(0);
+    expect([scene.offsets, await scene.start()]).toEqual([[0, 0], 1]);
+    expect(scene.letters[1]).toEqual(scene.letters[0]);
+  });
+
+  const obstacles: readonly (readonly [string, () => void])[] = [
+    ["TopicMissing", () => {}],
+    ["TopicNotEnabled", () => scene.addTopic({ config: { [DEAD_LETTER_ENABLE_KEY]: "false" } })],
+    ["TopicCompacted", () => scene.addTopic({ config: { "cleanup.policy": "compact,delete" } })],
+    ["TopicUnavailable", () => scene.addTopic({ leader: -1, row: { partitionEpoch: 1 as PartitionEpoch } })],
+    ["TopicNameNotAllowed", () => scene.configure({ [DEAD_LETTER_TOPIC_KEY]: "t2" })],
+    ["WriteFailed", () => scene.addTopic({ config: { "max.message.bytes": "100" } })],
+    [
+      "DiskFull",
+      () => {
+        scene.addTopic();
+        scene.destination!.refusal = kafkaErrors.KAFKA_STORAGE_ERROR;
+      },
+    ],
+    [
+      "TopicMirrored",
+      () => {
+        const topic = { topicId: idOf(2), name: "dlq.g", config: OPT_IN, partitionCount: 1 };
+        scene.broker.apply({
+          topics: [{ ...topic, mirror: { sourceClusterId: "c", sourceTopicId: idOf(9), state: "copying" } }],
+        });
+      },
+    ],
+    [
+      "SourceUnreadable",
+      () => {
+        scene.addTopic();
+        scene.configure(COPIES);
+        const read = scene.source.read.bind(scene.source);
+        const ends = { highWatermark: 2 as Offset, lastStableOffset: 2 as Offset, logStart: 0 as Offset };
+        let reads = 0;
+        scene.source.read = (...asked) =>
+          reads++ === 0 ? read(...asked) : { kind: "refused", errorCode: kafkaErrors.KAFKA_STORAGE_ERROR, ...ends };
+      },
+    ],
+  ];
+
+  test.each(obstacles)("waits with the cause %s, until that is removed", async (cause, obstruct) => {
+    begin();
+    obstruct();
+    await scene.reject(["a", "b"]);
+    await scene.pass(RETRIES_MS);
+    expect([scene.waiting, scene.offsets, await scene.start()]).toEqual([[`${cause} 2`], [], 0]);
+    expect(scene.broker.lines.filter(({ level }) => level === "warn")).toMatchObject([
+      { fields: { group: "g", cause } },
+    ]);
+    scene.addTopic();
+    scene.configure({});
+    await scene.pass(RETRIES_MS);
+    expect([scene.waiting, scene.offsets, await scene.start()]).toEqual([[], [0, 1], 2]);
+  });
+
+  test("waits without members, and is archived without a letter once the topic is unset", async () => {
+    begin();
+    await scene.reject(["a"]);
+    scene.share.leave();
+    await scene.pass(RETRIES_MS);
+    expect(scene.waiting).toEqual(["TopicMissing 1"]);
+    scene.configure({ [DEAD_LETTER_TOPIC_KEY]: "" });
+    await scene.pass(RETRIES_MS);
+    expect([scene.waiting, await scene.start(), scene.share.isOver]).toEqual([[], 1, true]);
+  });
+
+  test("no longer waits when its group is deleted", async () => {
+    begin();
+    await scene.reject(["a"]);
+    scene.store.errorCode = kafkaErrors.GROUP_ID_NOT_FOUND;
+    await scene.pass(RETRIES_MS);
+    expect([scene.waiting, scene.share.isOver]).toEqual([[], true]);
+  });
+
+  test("stops other records only when the window is full, and takes no memory of its own", async () => {
+    begin();
+    scene.configure({ "share.partition.max.record.locks": "100" });
+    const hundred = Array.from({ length: 100 }, () => "v");
+    await scene.reject(hundred);
+    const { memoryBytes } = scene.broker.context.shareSessions.table;
+    for (let batch = 1; batch < 8; batch++) await scene.reject(hundred);
+    scene.produce(["beyond"]);
+    await scene.pass(RETRIES_MS);
+    expect([scene.waiting, await scene.acquire()]).toEqual([["TopicMissing 800"], ""]);
+    expect(scene.broker.context.shareSessions.table.memoryBytes).toBe(memoryBytes);
+    scene.addTopic();
+    await scene.pass(RETRIES_MS);
+    expect([scene.offsets.length, scene.destination?.kept.length, await scene.acquire()]).toEqual([800, 2, "800-800"]);
+  });
+});
+
+describe("the permissions of the principal who named the topic", () => {
+  test("decide each write, also after a revocation", async () => {
+    begin({ hasAcls: true });
+    scene.addTopic();
+    scene.allow(["WRITE", "dlq.g"]);
+    await scene.reject(["a"]);
+    scene.allow(["READ", "dlq.g"]);
+    await scene.reject(["b"]);
+    await scene.pass(RETRIES_MS);
+    expect([scene.offsets, scene.waiting]).toEqual([[0], ["WriteNotAuthorized 1"]]);
+  });
+
+  test("are missing if the topic was named before the cluster had ACLs", async () => {
+    begin({ hasAcls: true });
+    scene.addTopic();
+    scene.allow(["WRITE", "dlq.g"]);
+    scene.configure({}, null);
+    await scene.reject(["a"]);
+    await scene.pass(RETRIES_MS);
+    expect(scene.waiting).toEqual(["WriteNotAuthorized 1"]);
+  });
+
+  test("must include Read on the source for contents", async () => {
+    begin({ hasAcls: true });
+    scene.addTopic();
+    scene.configure(COPIES);
+    scene.allow(["WRITE", "dlq.g"]);
+    await scene.reject(["secret"]);
+    scene.allow(["WRITE", "dlq.g"], ["READ", "t"]);
+    await scene.reject(["b"]);
+    expect(scene.letters).toMatchObject([{ key: null, value: null }, { value: "b" }]);
+  });
+
+  test("must include Create for an automatic creation, which counts against the principal's quota", async () => {
+    begin({ hasAcls: true, config: { [DEAD_LETTER_CREATE_KEY]: "true", "num.partitions": "1000" } });
+    scene.broker.apply({ quotas: [{ entity: { user: "ann" }, values: { controller_mutation_rate: 1 } }] });
+    scene.broker.admin = async () => {
+      scene.addTopic();
+      const topics = [{ name: "dlq.g", errorCode: 0, errorMessage: null }];
+      return { kind: "createTopics", topics } as never;
+    };
+    scene.allow(["WRITE", "dlq.g"]);
+    await scene.reject(["a"]);
+    await scene.pass(RETRIES_MS);
+    expect([scene.waiting, scene.broker.asked]).toEqual([["CreateNotAuthorized 1"], []]);
+    scene.allow(["ALL", "dlq.g"], ["ALL", "dlq.other"]);
+    await scene.pass(RETRIES_MS);
+    expect(scene.broker.asked).toMatchObject([{ kind: "createTopics", topics: [{ name: "dlq.g", config: OPT_IN }] }]);
+    expect(scene.offsets).toEqual([0]);
+    scene.configure({ [DEAD_LETTER_TOPIC_KEY]: "dlq.other" });
+    await scene.reject(["b"]);
+    await scene.pass(RETRIES_MS);
+    expect([scene.waiting, scene.broker.asked.length]).toEqual([["TopicMissing 1"], 1]);
+  });
+});
