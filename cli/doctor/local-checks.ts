@@ -1,4 +1,5 @@
 import { instantText } from "#base/instant.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import { isUnderReplicated } from "#contract/assignments.ts";
 import { partitionDamageOf } from "#contract/partition-damage.ts";
 import { FULL_FACTOR } from "#contract/size-defaults.ts";
@@ -24,6 +25,9 @@ const SEE_STATUS = "Run `tidemark status` for the cause and the next step.";
 /** The threshold of the alert TidemarkCertificateEnds. `tidemark up` renews a certificate before that. */
 const CERTIFICATE_MS_MIN = 21 * 86_400_000;
 
+const restartWith = (data: string, ...options: string[]): string =>
+  `Restart with \`${shellCommand(["up", "--data", data, ...options])}\``;
+
 function* health({ status, brokerCount }: LocalFacts): Findings {
   if (status instanceof Unknown || status.condition !== "active") {
     const state = status instanceof Unknown ? "does not respond" : `is ${status.condition}`;
@@ -46,7 +50,7 @@ function* health({ status, brokerCount }: LocalFacts): Findings {
   return "Every broker is up, and every replica is in sync.";
 }
 
-function* spareBroker({ status, brokerCount }: LocalFacts): Findings {
+function* spareBroker({ data, status, brokerCount }: LocalFacts): Findings {
   const { partitions, healing } = known(status);
   const factor = partitions.reduce(
     (most, row) => Math.max(most, row.replicas.length - row.removing.length),
@@ -56,7 +60,7 @@ function* spareBroker({ status, brokerCount }: LocalFacts): Findings {
     yield warning(
       `The cluster has ${counted(brokerCount, "broker")}, and no spare one for ${factor} replicas.`,
       "The replicas of a broker that stays down cannot be re-created.",
-      `Restart with \`tidemark up --brokers ${factor + 1}\`.`,
+      `${restartWith(data, "--brokers", String(factor + 1))}.`,
     );
   }
   if (healing === undefined) throw new Unknown("the controller does not report whether healing is on");
@@ -76,7 +80,7 @@ function* syncing({ topics }: LocalFacts): Findings {
   return known(topics).length === 0 ? "There are no topics yet." : "Every topic is synced.";
 }
 
-function* security({ identity, certificate }: LocalFacts): Findings {
+function* security({ data, identity, certificate }: LocalFacts): Findings {
   const { security: required, listeners } = known(identity);
   const missing = [
     ...(certificate === null ? ["TLS"] : []),
@@ -89,7 +93,7 @@ function* security({ identity, certificate }: LocalFacts): Findings {
     yield (isLoopbackOnly ? warning : failed)(
       `Not enforced: ${missing.join(", ")}.`,
       missing.join() === "TLS" ? "Records are sent in plaintext." : `${clients} may be able to read and delete topics.`,
-      "Restart with `tidemark up --secure`, or with security: Secure in the file of -f.",
+      `${restartWith(data, "--secure")}, or with security: Secure in the file of -f.`,
     );
   }
   return "Clients need TLS and authentication, and ACLs are enforced.";
@@ -107,11 +111,11 @@ function* certificates({ certificate, nowMs }: LocalFacts): Findings {
   return expiry;
 }
 
-function* backup({ status }: LocalFacts): Findings {
+function* backup({ data, status }: LocalFacts): Findings {
   const { backup: running, condition } = known(status);
   if (condition !== "active") throw new Unknown(`the controller is ${condition}`);
   if (running === undefined) {
-    yield failed("Backup is off.", NO_BACKUP, "Restart with `tidemark up --store URL --backup`.");
+    yield failed("Backup is off.", NO_BACKUP, `${restartWith(data, "--store", "URL", "--backup")}.`);
     return "";
   }
   const { waiting, progress } = running;

@@ -14,6 +14,7 @@ import { type Fact, Unknown } from "./check.ts";
 import { READ_TIMEOUT_MS, readFact } from "./read-fact.ts";
 
 export interface LocalFacts extends BrokerFacts {
+  readonly data: string;
   readonly nowMs: number;
   readonly brokerCount: number;
   readonly status: Fact<ControllerStatus>;
@@ -53,6 +54,7 @@ export async function readLocalFacts(options: ClientOptions): Promise<LocalFacts
   const identity = readIdentity(path.resolve(data, IDENTITY_FILE));
   return {
     ...(await readBrokerFacts({ ...options, isDataNamed: true }, { deadline, topicCount })),
+    data,
     nowMs: Date.now(),
     brokerCount: running.brokers.length,
     status,

@@ -32,6 +32,7 @@ test("a single broker gets findings, and no advice for Kubernetes", async () => 
   expect(out).toMatch(/^passed +health /);
   expect(out).toMatch(/\nFAILED +min-isr .*\n +One failed broker would take orders offline .*\n +Fix: Scale to 3 /);
   expect(out).toMatch(/\nFAILED +syncing .*\nwarning +security .*\nFAILED +backup /s);
+  expect(out).toContain(`tidemark up --data ${plain.folder} --secure`);
   expect(out).not.toMatch(/spec\.|kube|chart|operator|\bpod|\bnode|zone|not checked {2}/i);
   await plain.dispose();
 });
