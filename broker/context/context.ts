@@ -93,6 +93,8 @@ export class BrokerContext {
   readonly shareSessions: ShareSessions;
   /** Batches that were not acknowledged within their request's timeout. */
   produceTimeoutCount = 0;
+  /** By the monotonic clock: no CPU profile starts before this time. */
+  nextCpuProfileAtMs = 0;
   readonly #suspension: BrokerParts["suspension"];
   readonly #random: Random;
   #seriesPrefix: string | null = null;

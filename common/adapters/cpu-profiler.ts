@@ -1,10 +1,13 @@
 import { createHmac } from "node:crypto";
+import { getHeapStatistics } from "node:v8";
 import type { CpuProfiler } from "../ports/cpu-profiler.ts";
 import type { Tokens } from "../ports/tokens.ts";
 import { isOneOf } from "./token-match.ts";
 
 /** Each sample interrupts the event loop, and lengthens the stall in which the profile is serialized. */
 const SAMPLE_INTERVAL_MICROSECONDS = 5000;
+/** At the start, V8 walks the whole heap to find the code in it. A heap of small objects takes 0.8 ms per MiB. */
+const START_STALL = { baseMs: 100, msPerMebibyte: 1 };
 
 /** A client listener may be plaintext, so a client sends this key, which permits only profiles, and not the token. */
 export const profileKeyOf = (token: string): string =>
@@ -18,6 +21,8 @@ export function v8CpuProfiler(tokens: Tokens): CpuProfiler {
   let isRecording = false;
   return {
     accepts: (profileKey) => isOneOf(profileKey, [profileKeyOf(tokens.current)]),
+    expectedStallMs: () =>
+      START_STALL.baseMs + (getHeapStatistics().used_heap_size / 2 ** 20) * START_STALL.msPerMebibyte,
     start() {
       if (isRecording) return null;
       isRecording = true;

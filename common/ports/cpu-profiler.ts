@@ -2,6 +2,8 @@
 export interface CpuProfiler {
   /** Whether the key was derived from the cluster's internal token. */
   accepts(profileKey: string): boolean;
+  /** An estimate of the time for which `start` would block the event loop. */
+  expectedStallMs(): number;
   /**
    * @returns a function that stops the profile and returns its JSON, which is empty if the profiler has failed; null
    * while another profile is being recorded.

@@ -7,16 +7,21 @@ import type { CpuProfiler } from "#ports/cpu-profiler.ts";
 import { type ProfileBrokerRequest, profileBroker } from "#protocol/apis/32060-profile-broker.ts";
 import { TestBroker } from "../../testing/test-broker.ts";
 
-const { NONE, CLUSTER_AUTHORIZATION_FAILED: DENIED, INVALID_REQUEST } = kafkaErrors;
+const { NONE, CLUSTER_AUTHORIZATION_FAILED: DENIED, INVALID_REQUEST, POLICY_VIOLATION } = kafkaErrors;
 
 function scene(mode?: "Enforce" | "Report") {
   const broker = new TestBroker(mode === undefined ? {} : { authorization: { superUsers: [], mode } });
-  const state = { isRecording: false };
+  const state = { isRecording: false, expectedStallMs: 0, stallMs: 0 };
+  let stalledMs = 0;
+  const monotonic = broker.clock.monotonic.bind(broker.clock);
+  broker.clock.monotonic = () => monotonic() + stalledMs;
   const cpuProfiler: CpuProfiler = {
     accepts: (key) => key === "key",
+    expectedStallMs: () => state.expectedStallMs,
     start() {
       if (state.isRecording) return null;
       state.isRecording = true;
+      stalledMs += state.stallMs;
       return () => {
         state.isRecording = false;
         return Buffer.from("{}");
@@ -62,9 +67,23 @@ test("a second profile is rejected until the first one's client disconnects", as
   const first = broker.connect();
   first.tell(profileBroker, 0, { ...request, durationMs: 60_000 });
   await settle();
-  expect(await errorOf()).toBe(INVALID_REQUEST);
+  expect(await errorOf()).toBe(POLICY_VIOLATION);
   first.stream.destroy();
   await settle();
   expect(state.isRecording).toBe(false);
+  expect(await errorOf()).toBe(NONE);
+});
+
+test("a profile is rejected if its start could get the broker fenced", async () => {
+  const { state, errorOf } = scene();
+  state.expectedStallMs = 1001;
+  expect(await errorOf()).toBe(POLICY_VIOLATION);
+});
+
+test("after a start that stalled the broker, the next profile must wait ten times as long", async () => {
+  const { broker, state, errorOf } = scene();
+  state.stallMs = 600;
+  expect([await errorOf(), await errorOf()]).toEqual([NONE, POLICY_VIOLATION]);
+  await broker.clock.advance(4000);
   expect(await errorOf()).toBe(NONE);
 });

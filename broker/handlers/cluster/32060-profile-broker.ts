@@ -14,6 +14,11 @@ import { clusterDenial, isAllowedOnCluster } from "../shared/cluster-authorizati
  * from the internal token. The broker responds when the duration has passed.
  */
 
+/** A stall must stay far below the session timeout, or the controller would fence the broker. */
+const SESSION_TIMEOUT_SHARE_MAX = 0.25;
+/** Stalls in a third of the time make a broker suspect. Repeated profiles stall it for at most a tenth of the time. */
+const PAUSE_PER_STALL = 10;
+
 type ProfileCall = Call<ProfileBrokerResponse>;
 
 /** Null if the client may record a profile. */
@@ -40,10 +45,18 @@ function profile(request: ProfileBrokerRequest, call: ProfileCall, broker: Broke
   if (durationMs < min || durationMs > max) {
     return reject(kafkaErrors.INVALID_REQUEST, `The duration must be between ${min} and ${max} ms.`);
   }
+  const expectedStallMs = Math.round(broker.cpuProfiler?.expectedStallMs() ?? 0);
+  if (expectedStallMs > broker.config().brokerSessionTimeoutMs * SESSION_TIMEOUT_SHARE_MAX) {
+    const risk = `With its current heap, a CPU profile would block the broker for about ${expectedStallMs} ms`;
+    return reject(kafkaErrors.POLICY_VIOLATION, `${risk}, over a quarter of broker.session.timeout.ms.`);
+  }
   const startedAtMs = broker.clock.monotonic();
-  const stop = broker.cpuProfiler?.start() ?? null;
-  if (stop === null) return reject(kafkaErrors.INVALID_REQUEST, "Another CPU profile is being recorded; retry later.");
+  const stop = startedAtMs < broker.nextCpuProfileAtMs ? null : (broker.cpuProfiler?.start() ?? null);
+  if (stop === null) {
+    return reject(kafkaErrors.POLICY_VIOLATION, "Another CPU profile is running or has just ended; retry later.");
+  }
   const stallMs = Math.round(broker.clock.monotonic() - startedAtMs);
+  broker.nextCpuProfileAtMs = startedAtMs + stallMs * PAUSE_PER_STALL;
   broker.logger.info("CPU profile started", { durationMs, stallMs, remote: call.remoteHost });
   const finish = (): void => {
     timer.cancel();
