@@ -11,7 +11,8 @@ const KUBERNETES_FIELDS = `
   accessModes claimName secretName mountPath fieldPath protocol port targetPort operator effect topologyKey key values
   whenUnsatisfiable podManagementPolicy currentRevision updateRevision minAvailable maxUnavailable policyTypes cidr
   externalTrafficPolicy loadBalancerClass loadBalancerSourceRanges component reportingComponent host startedAt
-  finishedAt kubeletVersion containerRuntimeVersion kernelVersion osImage architecture gitVersion platform drop`;
+  finishedAt kubeletVersion containerRuntimeVersion kernelVersion osImage architecture gitVersion platform drop
+  selector medium subPath except nodeAffinityPolicy nodeTaintsPolicy matchLabelKeys sectionName`;
 
 const TIDEMARK_FIELDS = `
   cluster clusterId sourceClusterId topic topicId topicName topics excludedTopics topicPrefixes group groups user
@@ -21,7 +22,11 @@ const TIDEMARK_FIELDS = `
   advertisedHost advertisedPort hosts mechanism mechanisms security mode provider bucket region size maxSize
   storageClass deletionPolicy window interval cooldown topicDeletionDelay time since at deleteAt validTo condition
   state cause waitReason obstacle severity scope outcome code signal level timestamp method purpose holder identity
-  file segment partition partitions replicas offset epoch producerId unmanagedConfig result diskShortage`;
+  file segment partition partitions replicas offset epoch producerId unmanagedConfig result diskShortage
+  volumeAttributesClass localStorageClasses account prefix caSecretName promote accept hostTemplate audience scopes
+  usernameClaim groupsClaim anonymous basePath logLevel from to allow roles otherAcls brokerVersion retiringNodes point
+  pointId takesOverFrom mirror mirrorId moveCause origin source sourceTopicId topicIds goneTopics pausedTopics purges
+  restoringTopics tieredTopics claimUid errorCode`;
 
 /** Fields whose strings are names, addresses, times, quantities or enumerations. */
 export const NAME_FIELDS: ReadonlySet<string> = new Set(namesIn(KUBERNETES_FIELDS, TIDEMARK_FIELDS, "folder"));
@@ -30,7 +35,8 @@ export const NAME_FIELDS: ReadonlySet<string> = new Set(namesIn(KUBERNETES_FIELD
 export const TEXT_FIELDS: ReadonlySet<string> = new Set(
   namesIn(`
     message reason error errorMessage stack why what detail advice problem progress warning line effect cause summary
-    consequence fix notChecked url endpoint issuer jwksUrl proxyUrl http api schemaRegistry location target`),
+    consequence fix notChecked url endpoint issuer jwksUrl proxyUrl http api schemaRegistry location target
+    warnings erasureDelays`),
 );
 
 /** Fields whose whole content is chosen by the user, and is passed to a process or to another server. */

@@ -13,6 +13,7 @@ async function filteredLog(text: string): Promise<string> {
 test.each([
   "https://user:MARKER@host/",
   "https://user:a/b@MARKER@host",
+  "user:MARKER@host:9092",
   "https://host/hooks/MARKER",
   "https://host?sig=MARKER",
   "http://127.0.0.1:10292/#MARKER",
@@ -33,7 +34,10 @@ test.each([
 });
 
 test("a log keeps allowed fields and stack traces, and omits other fields and other output", async () => {
-  const kept = [logLine({ message: "serving", topic: "orders", bytes: 7 }), "    at run (file:///app/broker.js:1:2)"];
+  const kept = [
+    logLine({ message: "serving", principal: "User:a@example.com", topic: "orders", bytes: 7 }),
+    "    at run (file:///app/broker.js:1:2)",
+  ];
   const fields = { record: "MARKER", value: { name: "MARKER" }, storedKey: "MARKER", password: 1234 };
   const log = await filteredLog([...kept, logLine(fields), "MARKER", '{"name":"MARKER"}'].join("\n"));
   expect(log.split("\n").slice(0, 2)).toEqual(kept);

@@ -8,6 +8,8 @@ const SCRAM_NAME = "salt|salted[._-]?password|(?:stored|server)[._-]?key";
 /** The end of a secret is not known, so the first pattern masks the rest of the line. */
 const PATTERNS: readonly (readonly [RegExp, string])[] = [
   [new RegExp(`((?:${SECRET_NAME}|${SCRAM_NAME}|jaas.config|user.info)[\\\\"' ]{0,3}[=:]).*`, "gi"), `$1${MASK}`],
+  // `user:password@host` without a scheme, but not a principal or an image with a digest.
+  [/(?<!User|Group):[^\s"':@]{1,256}@(?!sha256:)/g, `:${MASK}@`],
   [/-----BEGIN [^]*/g, MASK],
   [/\b(Bearer|Basic) +[\w+/=.~-]{8,}/g, `$1 ${MASK}`],
   [/\beyJ[\w-]{8,}[\w.-]*/g, MASK],
