@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
 import { getOrCreate } from "#base/maps.ts";
-import { canAll, CONSUMER_GROUPS, SHARE_GROUPS, TRANSACTIONS } from "#contract/abilities.ts";
+import { canAll, CONSUMER_GROUPS, DEAD_LETTERS, SHARE_GROUPS, TRANSACTIONS } from "#contract/abilities.ts";
 import type { BackupRow } from "#contract/backup.ts";
 import { type GroupConfigs, NO_GROUP_CONFIGS, withGroupConfigRows } from "#contract/group-settings.ts";
 import { NO_PROMOTIONS, type Promotions, withPromotionRows } from "#contract/mirror.ts";
@@ -63,6 +63,7 @@ export class MetadataImage {
   #hasTransactions = false;
   #hasConsumerGroups = false;
   #hasShareGroups = false;
+  #hasDeadLetters = false;
   /** Null before a controller has told any. */
   #quotas: Quotas | null = null;
   /** Null before a controller has told any. */
@@ -182,6 +183,11 @@ export class MetadataImage {
   /** Every broker of the cluster serves share groups. */
   get hasShareGroups(): boolean {
     return this.#hasShareGroups;
+  }
+
+  /** Every broker of the cluster writes the dead letters of share groups. */
+  get hasDeadLetters(): boolean {
+    return this.#hasDeadLetters;
   }
 
   /** How much clients may do. The same map as long as no quota has changed. */
@@ -316,6 +322,7 @@ export class MetadataImage {
       this.#hasTransactions = canAll(rowsNow, TRANSACTIONS);
       this.#hasConsumerGroups = canAll(rowsNow, CONSUMER_GROUPS);
       this.#hasShareGroups = canAll(rowsNow, SHARE_GROUPS);
+      this.#hasDeadLetters = canAll(rowsNow, DEAD_LETTERS);
     }
     const topics = rows.topics.filter((row) => this.#applyTopic(row));
     const partitions = rows.partitions.filter((row) => this.#applyPartition(row));

@@ -68,6 +68,15 @@ describe("ApiVersions", () => {
     expect(before.finalizedFeaturesEpoch).toBe(2);
   });
 
+  test("has level 2 of share groups, in a greater epoch, once every broker writes dead letters", async () => {
+    const test = new TestBroker({ servesShareGroups: true });
+    const abilities = ["share-groups", "dead-letters"];
+    test.apply({ brokers: [1, 2, 3].map((id) => brokerRow(id, { abilities })) });
+    const told = await ask(test.connect(), 4);
+    expect(told.finalizedFeatures).toEqual([{ name: "share.version", maxVersionLevel: 2, minVersionLevel: 2 }]);
+    expect(told.finalizedFeaturesEpoch).toBe(2);
+  });
+
   test("has no groups of KIP-848 where the cluster's settings leave them out", async () => {
     const config = { "group.coordinator.rebalance.protocols": "classic" };
     const test = new TestBroker({ config, servesConsumerGroups: true });

@@ -36,18 +36,20 @@ function errorOf(request: ApiVersionsRequest, version: number, broker: BrokerCon
   return isOtherCluster || isOtherBroker ? kafkaErrors.REBOOTSTRAP_REQUIRED : 0;
 }
 
-/** What Kafka calls a feature, and the level that this broker has of it. */
+/** What Kafka calls a feature, and the levels that this broker has of it, in ascending order. */
 const FEATURES = [
   { name: "transaction.version", level: 2, isServed: (broker: BrokerContext) => broker.servesTransactions },
   { name: "group.version", level: 1, isServed: (broker: BrokerContext) => broker.servesConsumerGroups },
   { name: "share.version", level: 1, isServed: (broker: BrokerContext) => broker.servesShareGroups },
+  { name: "share.version", level: 2, isServed: (broker: BrokerContext) => broker.image.hasDeadLetters },
 ];
 
 function featuresFor(version: number, broker: BrokerContext) {
-  const served = FEATURES.filter(({ isServed }) => isServed(broker));
+  const reached = FEATURES.filter(({ isServed }) => isServed(broker));
+  const served = reached.filter((one) => one === reached.findLast(({ name }) => name === one.name));
   return {
     // −1 would mean that the features are unknown. Clients take features only with a greater epoch than they have seen.
-    finalizedFeaturesEpoch: served.length,
+    finalizedFeaturesEpoch: reached.length,
     finalizedFeatures: served.map(({ name, level }) => ({ name, maxVersionLevel: level, minVersionLevel: level })),
     supportedFeatures:
       version < ZERO_FEATURES_SINCE
