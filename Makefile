@@ -268,6 +268,10 @@ conformance-security: setup ## Compare authentication and ACLs of three users wi
 conformance-tiering: setup ## Compare tiered storage with a real Kafka, using Kafka's tools (needs Java and Maven)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/tiering/main.ts $(ARGS)
 
+.PHONY: conformance-dead-letters
+conformance-dead-letters: setup ## Compare the dead-letter topics of share groups with a real Kafka (needs Java and Maven)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/dead-letters/main.ts $(ARGS)
+
 .PHONY: conformance-fetch
 conformance-fetch: setup ## Compare fetch sizes and waiting with Kafka (needs Maven; ARGS="--round-trip-ms 20" measures)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/fetch/main.ts $(ARGS)

@@ -98,6 +98,7 @@ const fixedParts: readonly Suite[] = [
       { target: "client-config-check" },
       { target: "conformance-security" },
       { target: "conformance-tiering" },
+      { target: "conformance-dead-letters" },
       { target: "conformance-fetch" },
       { target: "conformance-backup" },
       { target: "test-console-kafka" },

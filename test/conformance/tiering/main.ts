@@ -17,13 +17,12 @@ import { publishResults, readResults } from "../summary.ts";
 import type { Command } from "../../harness/program.ts";
 import { configSteps } from "./config-steps.ts";
 import { differences } from "./differences.ts";
+import { judge, print } from "./judge.ts";
 import { recordSteps } from "./record-steps.ts";
 import { Session } from "./session.ts";
 import { type System, Tools } from "./tools.ts";
 
 const INTERVALS = { "remote.log.manager.task.interval.ms": "500", "log.retention.check.interval.ms": "500" };
-
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 async function runSteps(java: Command, system: System): Promise<Session> {
   const session = new Session(new Tools(java, system));
@@ -57,25 +56,6 @@ async function askTidemark(java: Command, directory: string): Promise<Session> {
   } finally {
     await cluster.dispose();
   }
-}
-
-/** Prints the comparison, and returns whether it is as expected. */
-function judge({ kafka, tidemark }: { kafka: Session; tidemark: Session }, isVerbose: boolean): boolean {
-  const counts = { same: 0, intended: 0, UNEXPECTED: 0 };
-  for (const step of new Set([...kafka.answers.keys(), ...Object.keys(differences)])) {
-    const [theirs, ours, reason] = [kafka.answers.get(step), tidemark.answers.get(step), differences[step]];
-    const expected = reason === undefined ? "same" : "intended";
-    const verdict = (theirs === ours) === (expected === "same") ? expected : "UNEXPECTED";
-    counts[verdict]++;
-    if (verdict === "same" && isVerbose) print(`same: ${step}: ${JSON.stringify(ours)}`);
-    if (verdict === "same") continue;
-    print(`${verdict}: ${step}${reason === undefined ? "" : ` (${reason})`}`);
-    print(`  Kafka    ${JSON.stringify(theirs)}\n  Tidemark ${JSON.stringify(ours)}`);
-  }
-  for (const what of kafka.failures) print(`FAILED: Kafka timed out before ${what}`);
-  for (const what of tidemark.failures) print(`FAILED: Tidemark timed out before ${what}`);
-  print(`tiering: ${counts.same} equal answers, ${counts.intended} intended differences, ${counts.UNEXPECTED} others`);
-  return counts.UNEXPECTED + kafka.failures.length + tidemark.failures.length === 0;
 }
 
 function pagePart(version: string, stepCount: number): string {
@@ -114,7 +94,7 @@ const [kafka, tidemark] = await Promise.all([
   askKafka(installed.command, directoryOf("kafka")),
   askTidemark(installed.command, directoryOf("tidemark")),
 ]);
-if (!judge({ kafka, tidemark }, values.verbose)) process.exit(1);
+if (!judge({ name: "tiering", kafka, tidemark, differences }, values.verbose)) process.exit(1);
 const part = pagePart(installed.version, kafka.answers.size);
 publishResults(withTieringPart(readResults(), part));
 process.exit(0);

@@ -25,7 +25,7 @@ export class Session {
     this.tools = tools;
   }
 
-  async note(step: string, answer: Promise<string>): Promise<void> {
+  async note(step: string, answer: string | Promise<string>): Promise<void> {
     if (this.answers.has(step)) throw new Error(`two steps are named "${step}"`);
     this.answers.set(step, await answer);
   }

@@ -27,7 +27,7 @@ export class Tools {
   }
 
   /** The output, or the exception of a failure. Its class stands for the error code; messages are not compared. */
-  async #call(...words: readonly (string | number)[]): Promise<string> {
+  async call(...words: readonly (string | number)[]): Promise<string> {
     const program = this.#program;
     program.out = "";
     program.write(`${JSON.stringify(words.map(String))}\n`);
@@ -39,43 +39,43 @@ export class Tools {
     return out.trim();
   }
 
-  #tool(name: string, ...args: readonly (string | number)[]): Promise<string> {
-    return this.#call(`org.apache.kafka.tools.${name}`, "--bootstrap-server", this.#system.bootstrap, ...args);
+  tool(name: string, ...args: readonly (string | number)[]): Promise<string> {
+    return this.call(`org.apache.kafka.tools.${name}`, "--bootstrap-server", this.#system.bootstrap, ...args);
   }
 
   create(topic: string, config: Config): Promise<string> {
     const size = ["--partitions", 1, "--replication-factor", this.#system.brokerCount];
     const settings = pairsOf(config).flatMap((pair) => ["--config", pair]);
-    return this.#tool("TopicCommand", "--create", "--topic", topic, ...size, ...settings);
+    return this.tool("TopicCommand", "--create", "--topic", topic, ...size, ...settings);
   }
 
   delete(topic: string): Promise<string> {
-    return this.#tool("TopicCommand", "--delete", "--topic", topic);
+    return this.tool("TopicCommand", "--delete", "--topic", topic);
   }
 
   /** The tiering keys among those that `kafka-topics --describe` lists. */
   async describe(topic: string): Promise<string> {
-    const text = await this.#tool("TopicCommand", "--describe", "--topic", topic);
+    const text = await this.tool("TopicCommand", "--describe", "--topic", topic);
     return (text.match(/(remote|local)\.[a-z.]+=[^,\s]*/g) ?? [text]).sort().join(" ");
   }
 
   alter(topic: string, config: Config): Promise<string> {
-    return this.#tool("ConfigCommand", "--alter", "--topic", topic, "--add-config", pairsOf(config).join(","));
+    return this.tool("ConfigCommand", "--alter", "--topic", topic, "--add-config", pairsOf(config).join(","));
   }
 
   unset(topic: string, key: string): Promise<string> {
-    return this.#tool("ConfigCommand", "--alter", "--topic", topic, "--delete-config", key);
+    return this.tool("ConfigCommand", "--alter", "--topic", topic, "--delete-config", key);
   }
 
   /** The line of `kafka-configs --describe --all` for one key. */
   async config(topic: string, key: string): Promise<string> {
-    const lines = (await this.#tool("ConfigCommand", "--describe", "--all", "--topic", topic)).split("\n");
+    const lines = (await this.tool("ConfigCommand", "--describe", "--all", "--topic", topic)).split("\n");
     return lines.map((line) => line.trim()).find((line) => line.startsWith(`${key}=`)) ?? "absent";
   }
 
   /** `kafka-get-offsets` prints nothing if there is no such offset. */
   async offset(topic: string, time: string | number): Promise<string> {
-    return (await this.#tool("GetOffsetShell", "--topic", topic, "--time", time)).replace(`${topic}:0:`, "") || "none";
+    return (await this.tool("GetOffsetShell", "--topic", topic, "--time", time)).replace(`${topic}:0:`, "") || "none";
   }
 
   consume(topic: string, count: number, ...options: readonly string[]): Promise<string> {
@@ -83,33 +83,33 @@ export class Tools {
     const format = shown.flatMap((pair) => ["--formatter-property", pair]);
     const limits = ["--max-messages", count, "--timeout-ms", 60_000];
     const from = ["--topic", topic, "--from-beginning"];
-    return this.#tool("consumer.ConsoleConsumer", ...from, ...limits, ...format, ...options);
+    return this.tool("consumer.ConsoleConsumer", ...from, ...limits, ...format, ...options);
   }
 
   deleteRecords(topic: string, offset: number): Promise<string> {
     const file = path.join(this.#system.directory, "offsets.json");
     writeFileSync(file, JSON.stringify({ version: 1, partitions: [{ topic, partition: 0, offset }] }));
-    return this.#tool("DeleteRecordsCommand", "--offset-json-file", file);
+    return this.tool("DeleteRecordsCommand", "--offset-json-file", file);
   }
 
   /** The distinct entries of the topic's replicas. */
   async logDirs(topic: string): Promise<string> {
-    const text = await this.#tool("LogDirsCommand", "--describe", "--topic-list", topic);
+    const text = await this.tool("LogDirsCommand", "--describe", "--topic-list", topic);
     return [...new Set(text.match(/\{"partition":.*?\}/g) ?? [text])].join(" ");
   }
 
   async produce(topic: string, timestamps: readonly number[], outcome = "plain"): Promise<void> {
-    const failure = await this.#call("produce", this.#system.bootstrap, topic, outcome, timestamps.join(","));
+    const failure = await this.call("produce", this.#system.bootstrap, topic, outcome, timestamps.join(","));
     if (failure !== "") throw new Error(`cannot produce to ${topic}: ${failure}`);
   }
 
   offsetsForTimes(topic: string, timestamp: number): Promise<string> {
-    return this.#call("offsetsForTimes", this.#system.bootstrap, topic, timestamp);
+    return this.call("offsetsForTimes", this.#system.bootstrap, topic, timestamp);
   }
 
   /** The first record from `offset` on, without an offset reset. */
   poll(topic: string, offset: number): Promise<string> {
-    return this.#call("poll", this.#system.bootstrap, topic, offset);
+    return this.call("poll", this.#system.bootstrap, topic, offset);
   }
 
   close(): Promise<void> {

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Kafka's broker, its tools, and its storage plugin for tests, for `make conformance-tiering`. -->
+<!-- Kafka's broker, its tools, and its storage plugin for tests, for the comparisons with Kafka 4.4. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.tidemark</groupId>

@@ -1,0 +1,6 @@
+/** The steps in which Tidemark intentionally differs from Kafka, and why. */
+export const differences: Readonly<Record<string, string>> = {
+  "missing: count": "Tidemark waits for a missing dead-letter topic; Kafka archives the records without dead letters.",
+  "set errors.deadletterqueue.auto.create.topics.enable=maybe":
+    "Tidemark returns INVALID_CONFIG for every invalid value of a broker config; Kafka returns INVALID_REQUEST.",
+};
