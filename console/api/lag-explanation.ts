@@ -105,7 +105,10 @@ function explainPartition(group: GroupDetail, { timeText }: Context): LagExplana
     return explanation(
       "bad",
       `${name} has been stuck at offset ${offset} since ${since}${others}.`,
-      "Its consumer is in the group but does not commit. It may be failing on this record or one soon after it.",
+      group.deadLetterTopic === null
+        ? "Its consumer is in the group but does not commit. It may be failing on this record or one soon after it."
+        : "A consumer may be failing on this record, or the record may wait for its dead letter. In that case, " +
+            "tidemark status or the Event DeadLettersWaiting names the cause, and a reset discards the dead letter.",
     );
   }
   if (group.cause === "blocked") {

@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll, expect, jest, test } from "@jest/global
 import { Kafka, logLevel } from "kafkajs";
 import type { Locator, Page } from "playwright-core";
 import { until } from "#testing/until.ts";
+import { alterConfigs } from "../../client/admin/config-requests.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
 import { commitOffsets } from "../../client/group-offsets.ts";
 import type { GroupType } from "../../console/api/groups.ts";
@@ -147,11 +148,13 @@ test("a consumer group: its members, a reset of one partition to a time, and an 
   expect(await committed("search")).toEqual([]);
 });
 
-test("a share group: its members and lag, skipping a record, and deleting the group", async () => {
+test("a share group: its members, lag and dead-letter topic, skipping a record, and deleting the group", async () => {
   await commit("workers", [5, 30], { type: "share" });
   const leave = await join("share", "workers");
+  await alterConfigs(site.admin, { kind: "group", name: "workers" }, [["errors.deadletterqueue.topic.name", "dlq.w"]]);
   const page = await openGroup("workers");
   await expectText(page, "Share group");
+  expect(await page.getByRole("link", { name: "dlq.w" }).getAttribute("href")).toBe("/topics/dlq.w");
   await expectText(rowOf(page, "orders: 0, 1"), "<b>share-client</b>");
   await leave();
   await expectText(page, /^The group has no members, and is about 25 records/);
