@@ -6,6 +6,9 @@ import path from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, jest, test } from "@jest/globals";
 import { Run } from "#testing/tidemark.ts";
+import { until } from "#testing/until.ts";
+import { brokerAccess } from "../../cli/client/broker-access.ts";
+import { rejectRecords } from "../harness/clients/reject-records.ts";
 import { root } from "../harness/root.ts";
 
 jest.setTimeout(120_000);
@@ -17,7 +20,8 @@ let up: Run;
 
 const shell = async (script: string): Promise<string> =>
   (await promisify(execFile)("bash", ["-euc", script], { cwd, env })).stdout;
-const recipe = (heading: string): string => /```sh\n([^]*?)```/.exec(page.split(`## ${heading}\n`)[1]!)![1]!;
+const recipe = (heading: string, text = page): string =>
+  /```sh\n([^]*?)```/.exec(text.split(`## ${heading}\n`)[1]!)![1]!;
 const offsetsReadByGroup = (): Promise<string> =>
   shell("tidemark consume orders --group billing --until-end --format %o,");
 const ORDER = { id: "a1", amountCents: 1250 };
@@ -57,6 +61,25 @@ test("only the selected records are replayed", async () => {
   await shell(recipe("Replay a range"));
   const original = await shell("tidemark consume orders --max 1 --value-encoding hex");
   expect(await shell("tidemark consume orders-retry --value-encoding hex")).toBe(original);
+});
+
+test("dead letters with contents are replayed, but not those without contents or of another topic", async () => {
+  const guide = readFileSync(path.join(root, "docs/how-to/dead-letters.md"), "utf8");
+  await shell(`${recipe("Set up a dead-letter topic", guide)}
+    tidemark configs set --topic dlq.mailers max.message.bytes=1000
+    tidemark configs set --group mailers share.auto.offset.reset=earliest
+    for topic in mails faxes; do
+      tidemark topics create $topic --partitions 1
+      printf '%s\\n%02000d\\n' $topic 0 | tidemark produce $topic
+    done`);
+  const access = await brokerAccess({ data: path.join(cwd, "tidemark-data") });
+  for (const topic of ["mails", "faxes"]) await rejectRecords(access, { group: "mailers", topic, count: 2 });
+  access.close();
+  const letterCount = async (): Promise<number> =>
+    (await shell(recipe("Read dead letters", guide))).split("Offset rejected by client.").length - 1;
+  await until("every record has a dead letter", async () => (await letterCount()) === 4);
+  await shell(recipe("Replay dead letters"));
+  expect(await shell("tidemark consume mails --offset 2")).toBe("mails\n");
 });
 
 test("an emptied topic has no records", async () => {
