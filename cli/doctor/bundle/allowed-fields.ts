@@ -12,7 +12,8 @@ const KUBERNETES_FIELDS = `
   whenUnsatisfiable podManagementPolicy currentRevision updateRevision minAvailable maxUnavailable policyTypes cidr
   externalTrafficPolicy loadBalancerClass loadBalancerSourceRanges component reportingComponent host startedAt
   finishedAt kubeletVersion containerRuntimeVersion kernelVersion osImage architecture gitVersion platform drop
-  selector medium subPath except nodeAffinityPolicy nodeTaintsPolicy matchLabelKeys sectionName`;
+  selector medium subPath except nodeAffinityPolicy nodeTaintsPolicy matchLabelKeys sectionName whenDeleted whenScaled
+  dnsPolicy preemptionPolicy unhealthyPodEvictionPolicy`;
 
 const TIDEMARK_FIELDS = `
   cluster clusterId sourceClusterId topic topicId topicName topics excludedTopics topicPrefixes group groups user
@@ -46,7 +47,11 @@ export const OPAQUE_FIELDS: ReadonlySet<string> = new Set(
 
 /** The other annotations, such as kubectl's last-applied-configuration, may have a copy of any value. */
 const ANNOTATIONS: ReadonlySet<string> = new Set([
+  "volume.beta.kubernetes.io/storage-provisioner",
+  "volume.kubernetes.io/selected-node",
+  "volume.kubernetes.io/storage-provisioner",
   naming.CLUSTER_ID_ANNOTATION,
+  naming.CONFIG_HASH_ANNOTATION,
   naming.IGNORE_BACKUP_ANNOTATION,
   naming.KUBECTL_RESTART_ANNOTATION,
   naming.PAUSE_ANNOTATION,
