@@ -32,6 +32,8 @@ const SHARES = [
   ["mirror+outages", 0.01],
   ["mirror+tiering", 0.01],
   ["mirror+backup", 0.01],
+  ["dead-letters", 0.03],
+  ["dead-letters+outages", 0.01],
   ["wal", 0.03],
   ["wal+damage", 0.05],
 ] as const;

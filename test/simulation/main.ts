@@ -15,6 +15,7 @@ import { describeThresholds, lowerThresholds, takeThresholdCounts } from "./thre
  * `--with tiering` with an object store, and `--with backup` with backup and restores. `--with outages` takes all
  * brokers down repeatedly, and `--with healing` loses some for good. `--with schemas` adds the schema registry,
  * `--with mirror` a mirrored topic, and `--with wal` a small write-ahead log and power losses.
+ * `--with dead-letters` adds a share group with a dead-letter topic.
  * Repeat the option to combine modes.
  * `--with degradation` has one lasting fault instead of random faults, and cannot be combined.
  * `--with small-thresholds` lowers the sizes at which the product changes its behaviour.
@@ -64,7 +65,17 @@ function formOf(needs: readonly string[], { hasPlant }: { readonly hasPlant: boo
   const hasSchemas = needs.includes("schemas");
   const hasMirror = needs.includes("mirror");
   const hasWal = needs.includes("wal");
-  const isOrdinary = !hasPlant && !isTiered && !hasOutages && !hasHealing && !hasSchemas && !hasMirror && !hasWal;
+  const hasDeadLetters = needs.includes("dead-letters");
+  const isOrdinary = ![
+    hasPlant,
+    isTiered,
+    hasOutages,
+    hasHealing,
+    hasSchemas,
+    hasMirror,
+    hasWal,
+    hasDeadLetters,
+  ].includes(true);
   const damageFocus = needs.find(isDamageFocus);
   return {
     damageFocus,
@@ -76,6 +87,7 @@ function formOf(needs: readonly string[], { hasPlant }: { readonly hasPlant: boo
     hasSchemas,
     hasMirror,
     hasWal,
+    hasDeadLetters,
     hasDegradation: needs.includes("degradation"),
     hasDelayedAcks: needs.includes("delayed-acks"),
     hasStaleCoordinators: needs.includes("stale-coordinators"),

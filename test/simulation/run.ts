@@ -43,7 +43,10 @@ const FAULTS_UNTIL_MS_MAX = 90_000;
 const ORDINARY = { runMs: 60_000, faultsUntilMs: 44_000, faults: 10, acked: 2_000 };
 /** A dense run is short, and has a disk fault about every second, or an outage every few seconds. */
 const DENSE = { runMs: 0, faultsUntilMs: 16_000, faults: 0, acked: 0 };
-/** A tiered run is short too, because records move to the store within seconds. So is one with schemas or a mirror. */
+/**
+ * A tiered run is short too, because records move to the store within seconds. So is one with schemas, a mirror
+ * or dead letters.
+ */
 const TIERED = { runMs: 0, faultsUntilMs: 22_000, faults: 0, acked: 0 };
 /** Producers continue for this long after the last fault. */
 const PRODUCE_AFTER_MS = 2_000;
@@ -122,7 +125,7 @@ export class Run {
     const hasOwnFaults = [options.hasOutages, options.hasHealing, options.hasDegradation, options.hasWal].includes(
       true,
     );
-    const isShort = options.isTiered || options.hasSchemas === true || options.hasMirror === true;
+    const isShort = options.isTiered || [options.hasSchemas, options.hasMirror, options.hasDeadLetters].includes(true);
     this.#least = options.damage === "dense" || hasOwnFaults ? DENSE : isShort ? TIERED : ORDINARY;
     const scheduler = new Scheduler(random.split("scheduler"));
     this.#scheduler = scheduler;
@@ -149,8 +152,10 @@ export class Run {
     const [topic] = this.#plan.workload.topics as [TopicPlan];
     const plans = this.#plan.hasNewGroups ? [...classicGroups, ...newGroups] : classicGroups;
     this.#groups = new SimulatedGroups(this.#cluster, { client: this.#client, topic, plans }, random.split("groups"));
-    const sharers = new SimulatedSharers(this.#cluster, { client: this.#client, topic }, random.split("sharers"));
-    this.#sharers = this.#plan.hasSharers ? sharers : null;
+    const ofSharers = { client: this.#client, topic, deadLetters: this.#plan.deadLetters };
+    this.#sharers = this.#plan.hasSharers
+      ? new SimulatedSharers(this.#cluster, ofSharers, random.split("sharers"))
+      : null;
     const { copiers: plan } = this.#plan;
     const what = { client: this.#client, input: topic, plan };
     this.#copiers = new SimulatedCopiers(this.#cluster, what, random.split("copiers"));
@@ -271,6 +276,7 @@ export class Run {
       if (!this.#scheduler.step()) return;
       this.#oracle.poll(this.#cluster.brokers);
       this.#coordinatorCommits.poll();
+      this.#sharers?.poll();
       this.#backup?.poll();
     }
     if (this.#scheduler.executed >= EVENTS_MAX) this.#facts.fail(0, `over ${EVENTS_MAX} events: something spins`);

@@ -4,6 +4,8 @@ import { describeShareGroupOffsets } from "#protocol/apis/90-describe-share-grou
 import type { SimulatedConsumer } from "./clients/consumer.ts";
 import { Routes } from "./clients/routes.ts";
 import { ShareMember } from "./clients/share-member.ts";
+import type { DeadLetterPlan } from "./dead-letter-plan.ts";
+import { DeadLetters } from "./oracle/invariant-45-dead-letters.ts";
 import { type Leadership, SharedRecords } from "./oracle/invariant-16-shared-records.ts";
 import type { SimulatedClient, TopicPlan } from "./workload.ts";
 import type { SimulatedCluster } from "./world/cluster.ts";
@@ -24,13 +26,20 @@ export class SimulatedSharers {
   readonly #topic: TopicPlan;
   readonly #random: SeededRandom;
   readonly #records: SharedRecords;
+  readonly #groupConfig: DeadLetterPlan["groupConfig"] | undefined;
+  /** Null without a dead-letter topic. */
+  readonly #letters: DeadLetters | null;
   readonly #members: ShareMember[] = [];
   /** By partition: every record below has ended. */
   readonly #starts = new Map<number, number>();
   #serial = 0;
   #isOver = false;
 
-  constructor(cluster: SimulatedCluster, what: { client: SimulatedClient; topic: TopicPlan }, random: SeededRandom) {
+  constructor(
+    cluster: SimulatedCluster,
+    what: { client: SimulatedClient; topic: TopicPlan; deadLetters: DeadLetterPlan | undefined },
+    random: SeededRandom,
+  ) {
     this.#cluster = cluster;
     this.#client = what.client;
     this.#topic = what.topic;
@@ -40,6 +49,9 @@ export class SimulatedSharers {
     const leadershipOf = (partition: number): Leadership | null => this.#leadershipOf(partition);
     const isStaleLeader = (partition: number, broker: number): boolean => this.#isStaleLeader(partition, broker);
     const topic = what.topic.name;
+    this.#groupConfig = what.deadLetters?.groupConfig;
+    this.#letters =
+      what.deadLetters === undefined ? null : new DeadLetters(oracle.facts, { group: SHARE_GROUP, topic });
     this.#records = new SharedRecords(oracle.facts, {
       group: SHARE_GROUP,
       topic,
@@ -99,7 +111,27 @@ export class SimulatedSharers {
     return null;
   }
 
+  /** Must be called after every event. */
+  poll(): void {
+    this.#letters?.poll();
+  }
+
+  /** The members start once every broker knows the group's dead-letter topic. */
   start(): void {
+    const { brokers, scheduler } = this.#cluster;
+    const topics = brokers.map(
+      ({ life }) => life?.broker.gateway?.broker.groupConfig(SHARE_GROUP).shareDeadLetterTopic,
+    );
+    if (this.#groupConfig === undefined || topics.every(Boolean)) return this.#startMembers();
+    const changes = Object.entries(this.#groupConfig).map(
+      ([key, value]) => ({ key, operation: "set", value }) as const,
+    );
+    const resources = [{ kind: "group", name: SHARE_GROUP, changes }] as const;
+    this.#client.admin({ kind: "alterConfigs", resources, validateOnly: false });
+    scheduler.after(LOOK_MS * 1000, null, () => this.start());
+  }
+
+  #startMembers(): void {
     for (let place = 0; place < MEMBERS; place++) this.#members[place] = this.#member();
     this.#nextChange();
   }
@@ -118,7 +150,7 @@ export class SimulatedSharers {
   #member(): ShareMember {
     const name = `sharer-${this.#serial++}`;
     const { name: topic } = this.#topic;
-    const options = { group: SHARE_GROUP, topic, memberId: name, observer: this.#records };
+    const options = { group: SHARE_GROUP, topic, memberId: name, observer: this.#records, letters: this.#letters };
     const member = new ShareMember(name, this.#client.newClient(name, [topic]), options);
     member.start();
     return member;

@@ -116,6 +116,8 @@ const leastOfForms = {
   "mirror+outages": { mirroredRecords: 100_000, outages: 2000 },
   "mirror+tiering": { mirroredRecords: 100_000, remoteSegments: 20_000 },
   "mirror+backup": { mirroredRecords: 100_000, restoredMirrors: 1000 },
+  "dead-letters": { deadLetters: 150_000 },
+  "dead-letters+outages": { deadLetters: 80_000, outages: 2000 },
   wal: { walCommits: 200_000, walWraps: 4000, walReplays: 2000, outages: 2000 },
   "wal+damage": { walCommits: 200_000, walReplays: 2000, walFaults: 400, diskFaults: 5000 },
 };

@@ -23,12 +23,19 @@ export interface ShareObserver {
   misbehaved(what: string): void;
 }
 
+export interface DeadLetterObserver {
+  /** `rejected` follows the broker's confirmation; `mayBeAccepted` precedes the request. */
+  note(partition: number, range: ShareRange, fate: "delivered" | "rejected" | "mayBeAccepted"): void;
+}
+
 export interface ShareOptions {
   readonly group: string;
   readonly topic: string;
   /** As Kafka's clients make it: no longer than a UUID. */
   readonly memberId: string;
   readonly observer: ShareObserver;
+  /** Null without a dead-letter topic. */
+  readonly letters: DeadLetterObserver | null;
 }
 
 export const LOCK_MS = 2000;
@@ -140,6 +147,7 @@ export class ShareMember {
       return false;
     }
     const ranges = told.acquiredRecords.map(({ firstOffset, lastOffset }) => ({ firstOffset, lastOffset }));
+    for (const range of ranges) this.#options.letters?.note(partition, range, "delivered");
     await this.#acknowledge(connection, partition, { ranges, held: tell(this.name, ranges) });
     return ranges.length > 0;
   }
@@ -150,7 +158,7 @@ export class ShareMember {
     partition: number,
     { ranges, held }: { ranges: readonly ShareRange[]; held: Held },
   ): Promise<void> {
-    const { observer } = this.#options;
+    const { observer, letters } = this.#options;
     const { random } = this.#client;
     const keeps = ranges.length > 0 && random.chance(KEPT_SHARE);
     if (keeps) await this.#pause(random.pick(KEPT_MS));
@@ -160,10 +168,12 @@ export class ShareMember {
     const { group: groupId, memberId } = this.#options;
     // This ends the session, and gives back what was not acknowledged.
     const request = { groupId, memberId, shareSessionEpoch: -1, topics: said.length === 0 ? [] : topics };
+    for (const { range, type } of said) if (type === ACCEPT) letters?.note(partition, range, "mayBeAccepted");
     const untilMs = this.#client.process.clock.monotonic();
     const answer = await connection.ask(shareAcknowledge, 2, request as never);
     if (answer?.errorCode === 0) held(untilMs);
     if (answer?.errorCode !== 0 || answer.responses[0]?.partitions[0]?.errorCode !== 0) return;
     for (const { range, type } of said) if (type !== RELEASE) observer.ended(partition, this.name, range);
+    for (const { range, type } of said) if (type === REJECT) letters?.note(partition, range, "rejected");
   }
 }

@@ -97,7 +97,7 @@ test.each([
 test("lost share state excuses only the offsets that it had acknowledged", () => {
   const history = new History();
   for (const startOffset of [10, 20]) {
-    const share = { partition: 0, leaderEpoch: 0, stateEpoch: null, startOffset, endOffset: startOffset };
+    const share = { partition: 0, leaderEpoch: 0, stateEpoch: null, startOffset, endOffset: startOffset, archived: [] };
     history.commit(SHARES_TOPIC, { owner: "g", share });
   }
   history.lose(SHARES_TOPIC, 1);

@@ -1,8 +1,9 @@
 import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import { recordsOf } from "#protocol/records/record-batch-records.ts";
+import { DEAD_LETTER_TOPIC } from "../dead-letter-plan.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Evidence, LedgerRecord, PermittedElection } from "./ledger.ts";
-import { meaningOfBatch, meaningOfCoordinatorRecord } from "./record-meaning.ts";
+import { meaningOfBatch, meaningOfCoordinatorRecord, meaningOfDeadLetter } from "./record-meaning.ts";
 import { GONE } from "./record-names.ts";
 import type { ReplicaMirror } from "./replica-mirror.ts";
 
@@ -12,13 +13,16 @@ import type { ReplicaMirror } from "./replica-mirror.ts";
 export function noteWrites(facts: Facts, mirror: ReplicaMirror, fromOffset: number): void {
   const { ledger } = facts.partition(mirror.topicId, mirror.partition);
   const topic = facts.nameOf(mirror.topicId);
-  const hasOwners = isCoordinatorTopic(topic);
+  const hasLetters = topic === DEAD_LETTER_TOPIC;
+  const isDecoded = hasLetters || isCoordinatorTopic(topic);
   for (const batch of mirror.batches.slice(mirror.batchIndexOf(fromOffset))) {
     const { baseOffset, leaderEpoch } = batch;
     if (ledger.find({ offset: baseOffset, leaderEpoch }) !== undefined) continue;
-    const segment = hasOwners && !batch.isControl ? mirror.files.findLast(({ start }) => start <= baseOffset) : null;
+    const segment = isDecoded && !batch.isControl ? mirror.files.findLast(({ start }) => start <= baseOffset) : null;
     const records = segment ? recordsOf(segment.file.content, batch.at) : [];
-    const meanings = Array.from(records, (record) => meaningOfCoordinatorRecord(topic, batch, record));
+    const meanings = Array.from(records, (record) =>
+      hasLetters ? meaningOfDeadLetter(batch, record) : meaningOfCoordinatorRecord(topic, batch, record),
+    );
     for (const [place, id] of mirror.idsOf(batch).entries()) {
       const [offset, meaning] = [baseOffset + place, meanings[place] ?? meaningOfBatch(batch)];
       ledger.write({ offset, leaderEpoch, id, writtenAtMs: facts.nowMs, deletedBy: [], loss: null, ...meaning });

@@ -5,6 +5,9 @@ import { readTransactionRecord } from "../../../broker/transactions/transaction-
 import type { OpenedRecord } from "#protocol/records/record-batch-records.ts";
 import type { MirroredBatch } from "./mirrored-batch.ts";
 
+/** Kafka's number. */
+const ARCHIVED = 4;
+
 export interface ProducerSession {
   readonly producerId: number;
   readonly producerEpoch: number;
@@ -19,6 +22,7 @@ export interface ShareWrite {
   readonly startOffset: number;
   /** The record says nothing about the offsets from here on. */
   readonly endOffset: number;
+  readonly archived: readonly { readonly firstOffset: number; readonly lastOffset: number }[];
 }
 
 /** Who is affected if a record is lost. In `__transaction_state`, the session is the one that the state names. */
@@ -37,6 +41,8 @@ export interface RecordMeaning extends ProducerSession {
   readonly baseSequence: number;
   /** In `__consumer_offsets`: a committed offset, which is −1 in a tombstone. Each group reads one topic. */
   readonly commit?: { readonly partition: number; readonly offset: number };
+  /** Of a dead letter: its source, as "partition offset". */
+  readonly letter?: string;
 }
 
 export function meaningOfBatch({
@@ -48,6 +54,11 @@ export function meaningOfBatch({
 }: MirroredBatch): RecordMeaning {
   const phase = isControl ? "trailing" : isTransactional ? "ongoing" : null;
   return { producerId, producerEpoch, baseSequence, owner: null, phase, share: null };
+}
+
+export function meaningOfDeadLetter(batch: MirroredBatch, { headers }: OpenedRecord): RecordMeaning {
+  const text = (name: string): string => Buffer.from(headers.find(({ key }) => key === name)?.value ?? []).toString();
+  return { ...meaningOfBatch(batch), letter: `${text("__dlq.errors.partition")} ${text("__dlq.errors.offset")}` };
 }
 
 export function meaningOfCoordinatorRecord(
@@ -81,5 +92,6 @@ function shareWriteOf(key: Uint8Array, value: Uint8Array | null): ShareWrite | n
   if (state === null) return null;
   const { leaderEpoch, stateEpoch, startOffset, batches } = state;
   const endOffset = Math.max(startOffset, ...batches.map(({ lastOffset }) => lastOffset + 1));
-  return { partition: record.key.partition, leaderEpoch, stateEpoch, startOffset, endOffset };
+  const archived = batches.filter(({ deliveryState }) => deliveryState === ARCHIVED);
+  return { partition: record.key.partition, leaderEpoch, stateEpoch, startOffset, endOffset, archived };
 }

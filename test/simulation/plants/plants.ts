@@ -294,6 +294,18 @@ export const injectedBugs: readonly InjectedBug[] = [
     needs: "sharers",
   },
   {
+    name: "archives-before-letter",
+    replaces: "broker/dead-letters/write-letters.ts",
+    story: "a leader archives records first, and then writes their dead letters",
+    needs: "dead-letters",
+  },
+  {
+    name: "archiving-loaded-as-archived",
+    replaces: "broker/groups/share/delivery/stored-runs-state.ts",
+    story: "a new leader takes records that wait for their dead letters for archived",
+    needs: "dead-letters",
+  },
+  {
     name: "epoch-unchecked-on-read",
     replaces: "broker/storage/read/batch-take.ts",
     story: "a read does not compare a batch's leader epoch with the log's epochs",
