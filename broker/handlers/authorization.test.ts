@@ -7,6 +7,7 @@ import { writerOf } from "./records/produce-transaction.ts";
 import type { AuthorizationMode } from "../security/access-control.ts";
 import { idOf, partitionRow, TestBroker } from "../testing/test-broker.ts";
 import type { TestClient } from "../testing/test-client.ts";
+import { incrementalAlterConfigs } from "#protocol/apis/44-incremental-alter-configs.ts";
 import { produce } from "#protocol/apis/00-produce.ts";
 import { fetch } from "#protocol/apis/01-fetch.ts";
 import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
@@ -417,4 +418,12 @@ test("a mirrored topic is listed only with Describe on it, and copied only with 
   const appends = [{ name: "open", sourceTopicId: idOf(9), partitions: [{ partition: P0, records: null }] }];
   const appended = await client.request(appendMirrored, 0, { timeoutMs: 1, sourceClusterId: "old", topics: appends });
   expect(appended.topics[0]!.partitions[0]!.errorCode).toBe(CLUSTER_DENIED);
+});
+
+test("the controller learns which client changes a group's settings", async () => {
+  allow("ALTER_CONFIGS", "GROUP", "g");
+  const configs = [{ name: "errors.deadletterqueue.topic.name", configOperation: 0, value: "dlq.g" }];
+  const resources = [{ resourceType: 32, resourceName: "g", configs }];
+  await client.request(incrementalAlterConfigs, 1, { resources, validateOnly: false });
+  expect(broker.asked).toMatchObject([{ resources: [{ name: "g", author: { principal: "User:ANONYMOUS" } }] }]);
 });

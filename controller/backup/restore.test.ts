@@ -178,7 +178,14 @@ describe("the import", () => {
     const config = { "log.retention.ms": "5", "security.inter.broker.protocol": "SSL" };
     const rows = {
       quotas: [{ entity: { user: "tenant" }, values: { producer_byte_rate: 1 } }],
-      groupConfigs: [{ group: "g", config: { "consumer.session.timeout.ms": "50000" } }],
+      groupConfigs: [
+        { group: "g", config: { "consumer.session.timeout.ms": "50000" } },
+        {
+          group: "h",
+          config: { "errors.deadletterqueue.topic.name": "dlq.h" },
+          deadLetterAuthor: { principal: "User:tenant", host: "10.0.0.1" },
+        },
+      ],
     };
     const topics = [backedUpTopic("t", { owner: bound, madeIn: "old" })];
     const security = { decoyKey: "k", users, acls: [] };
