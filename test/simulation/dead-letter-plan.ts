@@ -4,9 +4,8 @@ import {
   DEAD_LETTER_TOPIC_KEY,
 } from "#contract/keys/dead-letter-keys.ts";
 import type { SeededRandom } from "../harness/random.ts";
+import { DEAD_LETTER_TOPIC } from "./oracle/record-meaning.ts";
 import type { TopicPlan } from "./workload.ts";
-
-export const DEAD_LETTER_TOPIC = "dlq.sharers";
 
 export interface DeadLetterPlan {
   readonly topic: TopicPlan;

@@ -1,10 +1,9 @@
 import { SHARES_TOPIC } from "#contract/internal-topics.ts";
 import type { DeadLetterObserver, ShareRange } from "../clients/share-member.ts";
-import { DEAD_LETTER_TOPIC } from "../dead-letter-plan.ts";
 import { entryIn } from "./entry-in.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { LedgerRecord } from "./ledger.ts";
-import type { ShareWrite } from "./record-meaning.ts";
+import { DEAD_LETTER_TOPIC, type ShareWrite } from "./record-meaning.ts";
 import { ShareExcuses } from "./share-excuses.ts";
 
 /** What the members have done with a record that was delivered to one of them. */

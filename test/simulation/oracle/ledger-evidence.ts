@@ -1,9 +1,13 @@
 import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import { recordsOf } from "#protocol/records/record-batch-records.ts";
-import { DEAD_LETTER_TOPIC } from "../dead-letter-plan.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Evidence, LedgerRecord, PermittedElection } from "./ledger.ts";
-import { meaningOfBatch, meaningOfCoordinatorRecord, meaningOfDeadLetter } from "./record-meaning.ts";
+import {
+  DEAD_LETTER_TOPIC,
+  meaningOfBatch,
+  meaningOfCoordinatorRecord,
+  meaningOfDeadLetter,
+} from "./record-meaning.ts";
 import { GONE } from "./record-names.ts";
 import type { ReplicaMirror } from "./replica-mirror.ts";
 

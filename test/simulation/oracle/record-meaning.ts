@@ -5,6 +5,7 @@ import { readTransactionRecord } from "../../../broker/transactions/transaction-
 import type { OpenedRecord } from "#protocol/records/record-batch-records.ts";
 import type { MirroredBatch } from "./mirrored-batch.ts";
 
+export const DEAD_LETTER_TOPIC = "dlq.sharers";
 /** Kafka's number. */
 const ARCHIVED = 4;
 
