@@ -54,6 +54,11 @@ describe("the repository", () => {
   test("has nothing unfinished in it", () => expect(checks.unfinishedBreaks(files)).toEqual([]));
   test("has files of one idea and lines that fit", () => expect(checks.sizeBreaks(sources)).toEqual([]));
   test("has no circles of imports", () => expect(circleBreaks(sources)).toEqual([]));
+  test("loads the writer of dead letters only on demand", () => {
+    const importsWriter = /^import (?!type )[^;]*["'][./]+\/dead-letters\//m;
+    const importers = sources.filter(({ path, text }) => path.startsWith("broker/") && importsWriter.test(text));
+    expect(importers.map(({ path }) => path)).toEqual(["broker/testing/test-broker.ts"]);
+  });
   test("has no barrel files", () => expect(checks.barrelBreaks(sources)).toEqual([]));
   test("names no machine and no private registry", () => expect(checks.placeBreaks(files)).toEqual([]));
   test("prints no command that downloads another package", () => expect(downloadBreaks(files)).toEqual([]));

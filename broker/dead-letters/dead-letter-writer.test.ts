@@ -149,6 +149,13 @@ describe("a dead letter", () => {
   });
 });
 
+test("a group without a dead-letter topic archives at once, and does not load the writer", async () => {
+  begin();
+  scene.configure({ [DEAD_LETTER_TOPIC_KEY]: "" });
+  await scene.reject(["a"]);
+  expect([scene.store.writes, scene.broker.letterWriter]).toEqual([["from 1"], null]);
+});
+
 describe("a record that is given up", () => {
   test("is archived only when its letter is committed, and a new leader repeats the letter", async () => {
     begin();
@@ -283,6 +290,19 @@ describe("the permissions of the principal who named the topic", () => {
     scene.allow(["WRITE", "dlq.g"], ["READ", "t"]);
     await scene.reject(["b"]);
     expect(scene.letters).toMatchObject([{ key: null, value: null }, { value: "b" }]);
+  });
+
+  test("include its producer quota", async () => {
+    begin({ hasAcls: true });
+    scene.addTopic();
+    scene.allow(["WRITE", "dlq.g"]);
+    scene.broker.apply({ quotas: [{ entity: { user: "ann" }, values: { producer_byte_rate: 100 } }] });
+    await scene.reject(Array.from({ length: 100 }, () => "v"));
+    await scene.reject(["next"]);
+    await scene.pass(RETRIES_MS);
+    expect(scene.offsets).toHaveLength(100);
+    await scene.pass(300_000);
+    expect(scene.offsets).toHaveLength(101);
   });
 
   test("must include Create for an automatic creation, which counts against the principal's quota", async () => {

@@ -24,7 +24,7 @@ export class DeadLetterWriter implements LetterWriter {
   writtenCount = 0;
   readonly #broker: BrokerContext;
   readonly #onBug: (error: unknown) => void;
-  /** Each source is due, is being written, or waits for its retry. */
+  /** Each source is due, is being written, or waits for its next attempt. */
   readonly #sources = new Map<DeadLetterSource, Progress>();
   /** By dead-letter topic. Topics take turns, and so do the sources of each. */
   readonly #due = new Map<string, Set<DeadLetterSource>>();
@@ -90,10 +90,11 @@ export class DeadLetterWriter implements LetterWriter {
       },
     );
     this.#lanes[lane] = null;
-    if (typeof outcome === "number") {
-      this.writtenCount += outcome;
+    if ("count" in outcome) {
+      this.writtenCount += outcome.count;
       this.#sources.set(source, { failures: 0, cause: null });
-      this.#enqueue(source);
+      if (outcome.throttleMs === 0) this.#enqueue(source);
+      else this.#broker.deadlines.after(outcome.throttleMs, () => this.#enqueue(source));
     } else if (!this.#isStopped) this.#retryLater(source, outcome);
     this.#fillLanes();
   }

@@ -10,7 +10,16 @@ import { produceLetters } from "./produce-letters.ts";
 /** Bounds the time for which one batch blocks the event loop. */
 const LETTERS_MAX = 500;
 
+export interface Written {
+  readonly count: number;
+  /** The delay before the next batch, which the author's `producer_byte_rate` requires. */
+  readonly throttleMs: number;
+}
+
+const NOTHING: Written = { count: 0, throttleMs: 0 };
+
 interface Attempt {
+  readonly author: Author;
   readonly source: DeadLetterSource;
   readonly sourceTopic: string;
   readonly topic: TopicRow;
@@ -19,12 +28,12 @@ interface Attempt {
   readonly lettersMax: number;
 }
 
-/** Writes one batch of the source's dead letters, and then archives their records. Returns the number of letters. */
+/** Writes one batch of the source's dead letters, and then archives their records. */
 export async function writeLetters(
   broker: BrokerContext,
   source: DeadLetterSource,
   lane: string,
-): Promise<number | Obstacle> {
+): Promise<Written | Obstacle> {
   const { group, topicId } = source.key;
   const { shareDeadLetterTopic: name, shareDeadLetterCopyEnable } = broker.groupConfig(group);
   const sourceTopic = broker.image.topic(topicId)?.name;
@@ -32,18 +41,18 @@ export async function writeLetters(
   // A record of the dead-letter topic is in that topic already, and its letter would be delivered to the group again.
   if (name === "" || name === sourceTopic) {
     source.archive(source.awaitingLetters);
-    return 0;
+    return NOTHING;
   }
   const author = new Author(broker, group);
   const topic = findDestination(broker, name, author);
   if ("cause" in topic)
-    return topic.cause === "TopicMissing" ? ((await createDestination(broker, name, author)) ?? 0) : topic;
+    return topic.cause === "TopicMissing" ? ((await createDestination(broker, name, author)) ?? NOTHING) : topic;
   const copies = shareDeadLetterCopyEnable && author.may("READ", sourceTopic);
-  return writeBatch(broker, { source, sourceTopic, topic, lane, copies, lettersMax: LETTERS_MAX });
+  return writeBatch(broker, { author, source, sourceTopic, topic, lane, copies, lettersMax: LETTERS_MAX });
 }
 
-async function writeBatch(broker: BrokerContext, attempt: Attempt): Promise<number | Obstacle> {
-  const { source, sourceTopic, topic, lane, copies, lettersMax } = attempt;
+async function writeBatch(broker: BrokerContext, attempt: Attempt): Promise<Written | Obstacle> {
+  const { author, source, sourceTopic, topic, lane, copies, lettersMax } = attempt;
   const { group, partition } = source.key;
   const { maxMessageBytes, segmentBytes, recordBytesMax } = broker.topicConfig(topic);
   const letters = new LetterBatch(
@@ -55,12 +64,14 @@ async function writeBatch(broker: BrokerContext, attempt: Attempt): Promise<numb
     const unreadable = await copyContents(letters, { replica: source.replica, slices: broker.slices });
     if (unreadable !== null) return unreadable;
   } else letters.addHeadersBelow(Number.POSITIVE_INFINITY);
-  if (letters.count === 0) return 0;
+  if (letters.count === 0) return NOTHING;
   const records = letters.bytes();
   const obstacle = await produceLetters(broker, { topic, partition: partition % topic.partitionCount, records, lane });
   if (obstacle === null) {
     source.archive(letters.ranges);
-    return letters.count;
+    const charge = author.newQuotaCharge();
+    charge?.produced(records.length);
+    return { count: letters.count, throttleMs: charge?.throttleMs ?? 0 };
   }
   // The topic's `compression.type` can enlarge a batch of incompressible records.
   if (obstacle.isTooLarge !== true) return obstacle;

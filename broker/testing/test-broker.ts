@@ -126,6 +126,8 @@ export class TestBroker {
   readonly memory: StateMemory;
   readonly context: BrokerContext;
   readonly server: KafkaServer;
+  /** Null until the broker has loaded it. */
+  letterWriter: DeadLetterWriter | null = null;
   admin: (request: AdminRequest) => Promise<AdminResponse> = async () => ({
     kind: "failed",
     errorCode: 41,
@@ -178,7 +180,8 @@ export class TestBroker {
       access: this.#newAccess(options, logger),
     };
     this.context = new BrokerContext(parts, {
-      loadLetterWriter: async (broker) => new DeadLetterWriter(broker, (error) => this.bugs.push(error)),
+      loadLetterWriter: async (broker) =>
+        (this.letterWriter = new DeadLetterWriter(broker, (error) => this.bugs.push(error))),
     });
     this.server = new KafkaServer(
       { clock, logger },

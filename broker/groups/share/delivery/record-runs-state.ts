@@ -54,6 +54,7 @@ export class RecordRuns {
   #runs: RecordRun[] = [];
   #start: Offset;
   #acquired = 0;
+  #archiving = 0;
 
   constructor(start: Offset) {
     this.#start = start;
@@ -76,6 +77,10 @@ export class RecordRuns {
   /** Number of acquired records. */
   get acquiredCount(): number {
     return this.#acquired;
+  }
+
+  get archivingCount(): number {
+    return this.#archiving;
   }
 
   /** Index of the run that holds `offset`, or of the first one behind it. */
@@ -109,6 +114,7 @@ export class RecordRuns {
     if (end <= this.#start) {
       this.#runs = [];
       this.#acquired = 0;
+      this.#archiving = 0;
       this.#start = end;
     } else if (end < this.end) {
       const at = this.indexOf(end);
@@ -173,5 +179,6 @@ export class RecordRuns {
 
   #count(run: RecordRun, sign: 1 | -1): void {
     if (run.state === recordStates.acquired) this.#acquired += sign * countOf(run);
+    if (isArchiving(run.state)) this.#archiving += sign * countOf(run);
   }
 }

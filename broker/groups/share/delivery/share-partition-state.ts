@@ -89,7 +89,7 @@ export class SharePartitionState {
   }
 
   get hasArchiving(): boolean {
-    return this.#runs.all.some(({ state }) => isArchiving(state));
+    return this.#runs.archivingCount > 0;
   }
 
   /** The first deliverable record: a released record, or the next record of the log. */
