@@ -9,6 +9,7 @@ import { run as runToEnd, until } from "../../../harness/kubernetes/shell.ts";
 import { ACCESS_KEY, BUCKET } from "../../../harness/object-store/s3-server.ts";
 import { root } from "../../../harness/root.ts";
 import { startBridgedStore } from "../bridged-store.ts";
+import { freezeContainer, killContainer } from "../containers.ts";
 import type { Context } from "../context.ts";
 import { GROUP, type Kube, type Resource } from "../kube.ts";
 
@@ -127,6 +128,7 @@ async function collectsAsAdministrator(kube: Kube, directory: string): Promise<n
   assert.ok(code === 0 && missing.length === 0, `exit code ${code}, missing: ${JSON.stringify(missing)}`);
   assert.ok((JSON.parse(textOf(PROFILE)) as { samples: number[] }).samples.length > 0, "the profile has no samples");
   assert.ok(textOf("metrics/production-broker-0.txt").includes("tidemark_disk_bytes"), "the metrics are incomplete");
+  assert.doesNotMatch(textOf("status.json"), /"(?:brokerVersion|from|to)": "\(omitted/, "the status is incomplete");
   assert.equal(await kube.brokerProcesses(CLUSTER), before, "a broker has restarted");
   return files.length;
 }
@@ -141,6 +143,30 @@ async function collectsAsReader(kube: Kube, kubeconfig: string, directory: strin
     );
   }
   return files.length;
+}
+
+/** The commands try broker 0 first. */
+async function worksWithFailedBroker(kube: Kube, directory: string): Promise<void> {
+  const resume = await freezeContainer(await kube.brokerPod(CLUSTER, 0));
+  try {
+    await kube.condition("Cluster", CLUSTER, { type: "Degraded", limitMs: 60_000 });
+    const { code, json } = await doctor<Report>(kube.kubeconfigFile);
+    assert.ok(code === 3 && namesWith(json, "failed").startsWith("health"), JSON.stringify(json));
+    assert.ok(namesWith(json, "passed").includes("min-isr"), JSON.stringify(json));
+    const { missing } = await bundleOf(kube, kube.kubeconfigFile, directory);
+    assert.equal(missing.map(({ file }) => file).join(), "metrics/production-broker-0.txt", JSON.stringify(missing));
+  } finally {
+    await resume();
+  }
+  await killContainer(await kube.brokerPod(CLUSTER, 0));
+  // The freeze may have got the broker demoted, and it is then not ready.
+  const hasRestarted = async (): Promise<boolean> => {
+    const [container] = (await kube.brokerPod(CLUSTER, 0)).status?.containerStatuses ?? [];
+    return container?.state?.running !== undefined && container.lastState?.terminated !== undefined;
+  };
+  await until("broker 0 has restarted", hasRestarted);
+  const { textOf } = await bundleOf(kube, kube.kubeconfigFile, directory);
+  assert.ok(textOf("logs/production-broker-0.previous.log").includes('"level"'), "the previous log has no entry");
 }
 
 export async function run({ kube }: Context): Promise<string> {
@@ -159,6 +185,7 @@ export async function run({ kube }: Context): Promise<string> {
     const readable = await collectsAsReader(kube, readerKubeconfig, directory);
     // The profile must not have fenced or demoted its broker.
     await kube.condition("Cluster", CLUSTER, { type: "Degraded", status: "False", limitMs: 1000 });
+    await worksWithFailedBroker(kube, directory);
     return `${all} files for the administrator, ${readable} for the read-only user, no value of a Secret`;
   } finally {
     await kube.core.deleteNamespace({ name: namespace });
