@@ -1,4 +1,4 @@
-import { describe, expect, test } from "@jest/globals";
+import { beforeAll, describe, expect, jest, test } from "@jest/globals";
 import { endMarker } from "#protocol/records/end-marker.ts";
 import { offsetAfter } from "../../../client/consumer/fetched-records.ts";
 import type { OffsetRange, RecordFilter, RecordRow } from "../../api/records.ts";
@@ -8,6 +8,9 @@ import { JobRunner } from "./worker/job-runner.ts";
 import type { ScanJob, Step } from "./worker/jobs.ts";
 
 const runner = new JobRunner({ hasExternalRegistry: false, position: new Float64Array(2) }, () => Promise.reject());
+
+// A job that exceeds its time slice ends early, and `read` would fetch the rest of its window again.
+beforeAll(() => void jest.spyOn(performance, "now").mockReturnValue(0));
 
 interface Reading {
   readonly isBackward: boolean;
