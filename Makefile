@@ -45,7 +45,7 @@ demo: setup ## Run the demo: three brokers, real data, a killed leader, nothing 
 	@$(NODE) examples/demo/main.ts $(if $(INPUT),--input "$(INPUT)")
 
 .PHONY: test-changed
-test-changed: setup ## Run the tests of `make test` that your uncommitted changes reach (BASE=main adds your commits)
+test-changed: setup ## Run the tests of `make test` that your uncommitted changes reach, and name their nightly parts (BASE=main adds your commits)
 	@files=$$($(NODE) test/jest/changed.ts $(if $(BASE),"$(BASE)")) && \
 		if [ -n "$$files" ]; then TEST_SAMPLE=1 $(JEST) --runTestsByPath $$files; fi
 

@@ -33,6 +33,13 @@ test("renamed and untracked files select their unit tests, and the omitted integ
   expect(stderr).toContain(`omitting 1 integration test file: ${INTEGRATION_TEST}`);
 });
 
+test("the nightly parts that cover the change are printed as one command", () => {
+  writeFileSync(path.join(cwd, "README.md"), "");
+  expect(select().stderr).toContain("no nightly part covers the change");
+  writeFileSync(path.join(cwd, "package", "build.ts"), "");
+  expect(select().stderr).toContain('make nightly PARTS="packaging dockerfile"\n');
+});
+
 test("a committed change selects tests only with BASE", () => {
   git("rm", "a.ts", "b.test.ts");
   commit();

@@ -1,11 +1,12 @@
 /*
  * node test/jest/changed.ts [BASE]
- * Prints the files of `make test` that a change reaches, and a summary on stderr. The change consists of the
- * uncommitted and untracked files, and of the commits that BASE lacks.
+ * Prints the files of `make test` that a change reaches, and on stderr a summary with the nightly parts that cover the
+ * change. The change consists of the uncommitted and untracked files, and of the commits that BASE lacks.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { coveringParts } from "../tiers/covering-parts.ts";
 import { isIntegrationTest } from "./integration.ts";
 import { reachedTests } from "./reach.ts";
 
@@ -38,6 +39,11 @@ function reportOmitted(tests: readonly string[]): void {
   say(`to run the omitted files: make test T="$(xargs < ${OMITTED_FILE})"`);
 }
 
+function reportParts(parts: readonly string[]): void {
+  if (parts.length === 0) return say("no nightly part covers the change");
+  say(`to run the ${counted(parts, "nightly part")} for the change: make nightly PARTS="${parts.join(" ")}"`);
+}
+
 function main(base: string): void {
   const untracked = gitFiles("ls-files", ["--others", "--exclude-standard"]);
   const unknownBase = `BASE=${base} is not a commit, branch or tag that shares history with HEAD`;
@@ -45,10 +51,12 @@ function main(base: string): void {
   const changed = [...gitFiles("diff", ["--name-only", "--no-renames", mergeBase]), ...untracked];
   if (changed.length === 0) return say(`no file has changed since ${base}; BASE=HEAD~1 tests the last commit`);
   const programs = [...gitFiles("ls-files", []), ...untracked].filter((file) => PROGRAM.test(file) && existsSync(file));
-  const tests = reachedTests(new Map(programs.map((file) => [file, readFileSync(file, "utf8")])), changed);
+  const texts = new Map(programs.map((file) => [file, readFileSync(file, "utf8")]));
+  const tests = reachedTests(texts, changed);
   const selected = tests.filter((file) => !isIntegrationTest(file));
   say(`running ${counted(selected, "test file")} for ${counted(changed, "changed file")}`);
   if (selected.length < tests.length) reportOmitted(tests.filter(isIntegrationTest));
+  reportParts(coveringParts(texts, changed));
   process.stdout.write(selected.join("\n"));
 }
 

@@ -7,7 +7,7 @@ import { posix as path } from "node:path";
 /** A change to one of these files reaches every test. */
 const TEST_SETUP = /^(package(-lock)?\.json|test\/jest\/(runner|environment|globals)\.ts)$/;
 /** Every change reaches these tests, which scan the repository. */
-const SCANNING_TESTS = ["test/docs.test.ts", "test/tidy.test.ts"];
+const SCANNING_TESTS = ["test/docs.test.ts", "test/tidy.test.ts", "test/tiers/covering-parts.test.ts"];
 
 /** Node removes these statements. It keeps `import { type A }`, which therefore loads the module. */
 const TYPE_IMPORT = /^(import|export) type (\{[^}]*\}|\* as \w+|\w+) from "[^"]+"/gm;
@@ -18,7 +18,7 @@ const PATH_STRING = /["'`](?:\$\{?\w+\}?\/)?(#?[\w./-]+)(?=["'`*$])/g;
 const BUILDS_PATH = /import\.meta|\b(resolve|globSync|readdirSync|readFileSync)\(["`]|\b(join|resolve)\((root|ROOT)\b/;
 
 /** The directories that contain `file`, except the root. Each ends with a slash. */
-const directoriesOf = (file: string): string[] =>
+export const directoriesOf = (file: string): string[] =>
   Array.from(file.matchAll(/\//g), ({ index }) => file.slice(0, index + 1));
 
 /** A path in a string is relative to its file or to the root. */
@@ -40,13 +40,11 @@ function referencesOf([file, text]: readonly [string, string]): string[] {
 }
 
 /**
+ * The changed files, and the programs that load, start or read them, directly or through other programs.
  * @param programs  The text of each source file. All paths are relative to the repository's root.
  * @param changed  Added, modified and deleted files of any kind.
  */
-export function reachedTests(programs: ReadonlyMap<string, string>, changed: readonly string[]): string[] {
-  // `make package-check` runs the tests in examples/.
-  const tests = [...programs.keys()].filter((file) => file.endsWith(".test.ts") && !file.startsWith("examples/"));
-  if (changed.some((file) => TEST_SETUP.test(file))) return tests;
+export function reachedFiles(programs: ReadonlyMap<string, string>, changed: readonly string[]): Set<string> {
   const references = [...programs].flatMap((program) => referencesOf(program).map((to) => ({ from: program[0], to })));
   const referencesTo = Map.groupBy(references, ({ to }) => to);
   const reached = new Set(changed);
@@ -57,5 +55,14 @@ export function reachedTests(programs: ReadonlyMap<string, string>, changed: rea
       for (const { from } of referencesTo.get(name) ?? []) reached.add(from);
     }
   }
+  return reached;
+}
+
+/** The test files among `reachedFiles`, and those that every change reaches. */
+export function reachedTests(programs: ReadonlyMap<string, string>, changed: readonly string[]): string[] {
+  // `make package-check` runs the tests in examples/.
+  const tests = [...programs.keys()].filter((file) => file.endsWith(".test.ts") && !file.startsWith("examples/"));
+  if (changed.some((file) => TEST_SETUP.test(file))) return tests;
+  const reached = reachedFiles(programs, changed);
   return tests.filter((file) => reached.has(file) || SCANNING_TESTS.includes(file));
 }

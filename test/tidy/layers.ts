@@ -14,8 +14,17 @@ export const harness = "test/harness";
 export const suiteExceptions: Readonly<Record<string, readonly string[]>> = {
   // These files check the repository, including the lists and generators that the suites keep.
   test: ["test/tidy", "test/jest/integration", "test/crds/command-line"],
-  // The tiers schedule the searches and scenarios by name.
-  "test/tiers": ["test/explorer/bounds", "test/e2e/kubernetes/scenario-list"],
+  // The tiers schedule searches, scenarios and test files by name, and find the parts that a file or its plant affects.
+  "test/tiers": [
+    "test/explorer/bounds",
+    "test/explorer/plants",
+    "test/e2e/kubernetes/scenario-list",
+    "test/jest/integration",
+    "test/jest/reach",
+    "test/simulation/plants/plants",
+  ],
+  // `make test-changed` names the nightly parts.
+  "test/jest": ["test/tiers/covering-parts"],
   // The drill runs on the simulator's machines.
   "test/drill": ["test/simulation/world", "test/simulation/clients/connection"],
   // A release records the resources that its CRD cases accept.

@@ -1,5 +1,6 @@
 import { RELEASES } from "../harness/releases.ts";
 import { WALK_COUNTS } from "../explorer/bounds.ts";
+import { NIGHTLY_ONLY } from "../jest/integration.ts";
 import type { Step, Suite } from "./step.ts";
 
 /** No step runs more consecutive seeds than this, so no two dates share a seed. */
@@ -18,10 +19,19 @@ const conformance = (name: string, ARGS: string): Suite => ({
   steps: [{ target: "conformance", variables: { ARGS } }],
 });
 
+const scenarioPrefix = (number: string): string => `test/e2e/kubernetes/scenarios/${number.padStart(2, "0")}-`;
+
 const kubernetes = (name: string, scenarios: string, needs: Suite["needs"] = []): Suite => ({
   name,
   needs: ["ip", "iptables", "java", "maven", ...needs],
-  steps: [{ target: "e2e-kubernetes", variables: { S: scenarios }, cleanup: "kube-down" }],
+  steps: [
+    {
+      target: "e2e-kubernetes",
+      variables: { S: scenarios },
+      programs: scenarios.split(" ").map(scenarioPrefix),
+      cleanup: "kube-down",
+    },
+  ],
 });
 
 const rollFrom = (release: string): Step => ({ target: "compat-roll", label: release, variables: { FROM: release } });
@@ -70,8 +80,8 @@ const seededParts = (SEED: number): readonly Suite[] => [
       { target: "test", label: "Garage", variables: { T: "test/object-store", TIDEMARK_TEST_STORE: "garage" } },
       { target: "conformance-outage" },
       { target: "client-state" },
-      { target: "bench-counts" },
-      { target: "bench-limits" },
+      { target: "bench-counts", programs: ["bench/cost/"] },
+      { target: "bench-limits", programs: ["bench/limits/"] },
     ],
   },
   {
@@ -83,7 +93,11 @@ const seededParts = (SEED: number): readonly Suite[] => [
 
 const fixedParts: readonly Suite[] = [
   { name: "soak", needs: ["etcd"], steps: [{ target: "soak", variables: { MINUTES: 45 } }] },
-  { name: "integration", needs: ["chromium", "gcc"], steps: [{ target: "test-integration" }] },
+  {
+    name: "integration",
+    needs: ["chromium", "gcc"],
+    steps: [{ target: "test", variables: { T: NIGHTLY_ONLY.join(" ") } }],
+  },
   { name: "releases", needs: [], steps: [...RELEASES.map(rollFrom), { target: "compat-listeners" }] },
   conformance("clients", "--clients libraries"),
   conformance("clients-secure", "--clients libraries --secure"),

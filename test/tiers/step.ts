@@ -6,6 +6,8 @@ export interface Step {
   readonly variables?: Readonly<Record<string, string | number>>;
   /** Distinguishes the steps of one target in the table. */
   readonly label?: string;
+  /** The path prefixes of programs that the target's program selects by its arguments. */
+  readonly programs?: readonly string[];
   /** The step runs beside the steps that follow it. It must not share ports or unfilled caches with them. */
   readonly inBackground?: true;
   /** The step gets only the CPU time that other steps leave idle, so it must not depend on real time. */
