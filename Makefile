@@ -149,11 +149,11 @@ compat-listeners: setup ## Check that no released operator creates load balancer
 	@$(NODE) test/compat/listeners.ts
 
 .PHONY: compat-roll
-compat-roll: setup ## Test a rolling upgrade and rollback while clients write (FROM=14566eb selects the old release)
+compat-roll: setup ## Test a rolling upgrade and rollback while clients write (FROM=14566eb selects the old release; S=roll omits the checks that ignore FROM)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/compat/roll.ts --from $(FROM)
-	@$(NODE) test/compat/schemas.ts
-	@$(NODE) test/compat/mirroring.ts
-	@$(NODE) test/compat/demotion.ts
+	@$(if $(filter roll,$(S)),,$(NODE) test/compat/schemas.ts)
+	@$(if $(filter roll,$(S)),,$(NODE) test/compat/mirroring.ts)
+	@$(if $(filter roll,$(S)),,$(NODE) test/compat/demotion.ts)
 	@$(NODE) test/simulation/store/main.ts --seeds 20 --quiet --from $(FROM)
 
 .PHONY: compat-roll-ci

@@ -24,7 +24,7 @@ export const pathsIncluding = (file: string): string[] => [file, `${path.dirname
 /** The path prefixes of the programs and tests that a step starts: those in its target's recipe and its variables. */
 export function programsOf(step: Step, makefile: string): string[] {
   const recipe = new RegExp(`^${step.target}:.*\\n((?:\\t.*\\n)+)`, "m").exec(makefile)?.[1] ?? "";
-  const words = [recipe, ...argumentsOf(step)].join(" ").split(/[\s=]+/);
+  const words = [recipe, ...argumentsOf(step)].join(" ").split(/[\s=)]+/);
   return [...words.filter((word) => /^\w+\/[\w./-]+$/.test(word)), ...(step.programs ?? [])];
 }
 

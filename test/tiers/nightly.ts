@@ -1,4 +1,4 @@
-import { RELEASES } from "../harness/releases.ts";
+import { NEWEST_RELEASE, RELEASES } from "../harness/releases.ts";
 import { WALK_COUNTS } from "../explorer/bounds.ts";
 import { NIGHTLY_ONLY } from "../jest/integration.ts";
 import type { Step, Suite } from "./step.ts";
@@ -34,7 +34,12 @@ const kubernetes = (name: string, scenarios: string, needs: Suite["needs"] = [])
   ],
 });
 
-const rollFrom = (release: string): Step => ({ target: "compat-roll", label: release, variables: { FROM: release } });
+/** The checks of schemas, mirroring and demotion select their own releases, so one step is enough for them. */
+const rollFrom = (release: string): Step => ({
+  target: "compat-roll",
+  label: release,
+  variables: { FROM: release, ...(release !== NEWEST_RELEASE && { S: "roll" }) },
+});
 
 /** A date has more walks than other seeds. */
 const firstWalkOf = (firstSeed: number): number => (firstSeed / SEEDS_PER_DATE) * WALK_COUNTS.large;
