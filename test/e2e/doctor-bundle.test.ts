@@ -1,5 +1,8 @@
 import { execFileSync } from "node:child_process";
-import { appendFileSync, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { once } from "node:events";
+import { appendFileSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import path from "node:path";
 import { afterEach, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
@@ -49,7 +52,9 @@ test("the bundle of a secure cluster has no record or secret, also after the clu
   );
 
   await site.stop(up);
-  expect(await doctor("--bundle", inData("down.tgz")).success()).toMatch(/not collected: .*status\.json/);
+  expect(await doctor("--bundle", inData("down.tgz")).success()).toMatch(
+    /not collected: .*status\.json.*\n.*metrics\//,
+  );
   expect(leaksIn("down.tgz")).toEqual([]);
   expect(extracted("down.tgz", "logs/broker-0.log")).toContain("stopping");
 });
@@ -71,4 +76,34 @@ test("without an authorizer the token permits a profile, and ctrl-C leaves no fi
   const before = readFileSync(inData("a.tgz"));
   expect(await doctor("--bundle", inData("a.tgz")).exit()).toBe(1);
   expect(readFileSync(inData("a.tgz"))).toEqual(before);
+});
+
+test("a Cluster that is forbidden or unreachable is listed as missing, but a mistyped name is an error", async () => {
+  site = new Site();
+  const server = createServer(({ url = "" }, response) => {
+    const status = url.endsWith("/typo") ? 404 : url.includes("/services?") ? 200 : 403;
+    response.writeHead(status).end(JSON.stringify({ items: [], details: {}, message: "forbidden" }));
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const cluster = { server: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+  const kubeconfig = {
+    "current-context": "c",
+    contexts: [{ name: "c", context: { cluster: "c", user: "u" } }],
+    clusters: [{ name: "c", cluster: { ...cluster, "insecure-skip-tls-verify": true } }],
+    users: [{ name: "u", user: { token: "MARKER" } }],
+  };
+  mkdirSync(site.folder, { recursive: true });
+  writeFileSync(inData("kubeconfig"), JSON.stringify(kubeconfig));
+  const bundleOf = (name: string, file: string) =>
+    site.run(["doctor", "--cluster", name, "--kubeconfig", inData("kubeconfig"), "--bundle", inData(file)]);
+  try {
+    expect([await bundleOf("typo", "typo.tgz").exit(), existsSync(inData("typo.tgz"))]).toEqual([1, false]);
+    const forbidden = await bundleOf("events", "forbidden.tgz").success();
+    expect(forbidden).toMatch(/not collected: checks\.json, resources\/clusters\.json, .*: forbidden\n/);
+    expect(forbidden).toContain("not collected: logs/, metrics/:");
+    expect(extracted("forbidden.tgz", "resources/services.json")).toBe("[]\n");
+  } finally {
+    server.close();
+  }
+  expect(await bundleOf("events", "down.tgz").success()).toMatch(/resources\/clusters\.json.* is unreachable/);
 });

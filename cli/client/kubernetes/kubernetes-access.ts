@@ -49,20 +49,38 @@ export function kubernetesAccess(cluster: string, options: AccessOptions): Promi
   });
 }
 
-export interface FoundCluster {
+/** The name of a Cluster that has not been read yet, and its API server. */
+export interface ClusterApi {
   readonly kubeconfig: Kubeconfig;
   readonly place: ObjectName;
-  /** With the defaults of its security level. */
-  readonly resource: ClusterResource;
   /** Reads a path of the API server. */
   readonly ask: (path: string) => Promise<ApiAnswer>;
 }
 
+export interface FoundCluster extends ClusterApi {
+  /** With the defaults of its security level. */
+  readonly resource: ClusterResource;
+}
+
 /** Reads the Cluster, and keeps the connection to the API server open while `use` runs. */
-export async function withCluster<T>(
+export function withCluster<T>(
   cluster: string,
   options: KubeconfigOptions,
   use: (found: FoundCluster) => Promise<T>,
+): Promise<T> {
+  return withClusterApi(cluster, options, async (api) => use(await findCluster(api)));
+}
+
+/** @throws TidemarkError BAD_INPUT if the Cluster does not exist; REFUSED or PEER_UNREACHABLE if it cannot be read. */
+export async function findCluster({ kubeconfig, place, ask }: ClusterApi): Promise<FoundCluster> {
+  return { kubeconfig, place, resource: securedCluster(await clusterAt(kubeconfig, place, ask)), ask };
+}
+
+/** Keeps the connection to the API server open while `use` runs. */
+export async function withClusterApi<T>(
+  cluster: string,
+  options: KubeconfigOptions,
+  use: (api: ClusterApi) => Promise<T>,
 ): Promise<T> {
   const kubeconfig = readKubeconfig(options, process.env);
   const place = placeOf(cluster, kubeconfig.namespace);
@@ -70,7 +88,7 @@ export async function withCluster<T>(
   const ask = (path: string): Promise<ApiAnswer> =>
     client.request({ method: "GET", path, timeoutMs: RESPONSE_TIMEOUT_MS });
   try {
-    return await use({ kubeconfig, place, resource: securedCluster(await clusterAt(kubeconfig, place, ask)), ask });
+    return await use({ kubeconfig, place, ask });
   } finally {
     client.close();
   }

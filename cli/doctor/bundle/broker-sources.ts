@@ -6,6 +6,7 @@ import { profileBroker } from "#protocol/apis/32060-profile-broker.ts";
 import type { AdminClient } from "../../../client/admin/admin-client.ts";
 import { clusterEvents } from "../../../client/admin/cluster-events.ts";
 import { timelineOf } from "../../../client/admin/timeline.ts";
+import { warn } from "../../terminal/exit.ts";
 import { REQUEST_TIMEOUT_MS } from "./bundle-contents.ts";
 
 /* What a bundle reads from brokers over the Kafka protocol. */
@@ -38,6 +39,7 @@ export async function cpuProfile(
     const live = [...brokers.keys()].sort((a, b) => a - b).join(", ");
     throw new TidemarkError("PEER_UNREACHABLE", `broker ${broker} is down, fenced or unknown; live brokers: ${live}`);
   }
+  warn(`recording a CPU profile of broker ${broker} for ${durationMs / 1000} s`);
   const response = await client.call(async (kafka) => {
     const patient = kafka.withOptions({ requestTimeoutMs: durationMs + 2 * REQUEST_TIMEOUT_MS });
     try {

@@ -67,7 +67,6 @@ async function collect(
   const access = target.kind === "local" ? { ...options, isDataNamed: true } : options;
   if (profile !== null) {
     // The profile comes first, so that it does not show the work of the collection.
-    warn(`recording a CPU profile of broker ${profile.broker} for ${profile.durationMs / 1000} s`);
     const record = (): Promise<string> => withAdmin(access, (client) => cpuProfile(client, profile, sources.token));
     await contents.cpuProfile(profileFileOf(profile), record);
   }
@@ -84,7 +83,8 @@ async function sourcesOf(
 ): Promise<{ readonly collect: () => Promise<void>; readonly token: () => Promise<string | null> }> {
   if (target.kind === "kubernetes") {
     const { internalTokenOf, KubernetesSources } = await import("./kubernetes-sources.ts");
-    return { collect: () => new KubernetesSources(contents, target).collect(), token: () => internalTokenOf(target) };
+    const { api, found } = target;
+    return { collect: () => new KubernetesSources(contents, api).collect(found), token: () => internalTokenOf(api) };
   }
   const { data } = target;
   expectDataDirectory(data);

@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { expect, test } from "@jest/globals";
 import { KubeConfig } from "@kubernetes/client-node/dist/config.js";
 import { nodeClock } from "#adapters/node-clock.ts";
-import type { FoundCluster } from "../../client/kubernetes/kubernetes-access.ts";
+import type { ClusterApi, FoundCluster } from "../../client/kubernetes/kubernetes-access.ts";
 import { BundleContents } from "./bundle-contents.ts";
 import { KubernetesSources } from "./kubernetes-sources.ts";
 
@@ -101,9 +101,10 @@ test("a bundle has the Cluster's resources, Events and logs, and none of the sec
   const kubeConfig = new KubeConfig();
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   kubeConfig.loadFromClusterAndUser({ name: "c", server: url, skipTLSVerify: true }, { name: "u", token: "MARKER" });
-  const cluster = { kubeconfig: { config: kubeConfig }, place: { namespace: "kafka", name: "events" }, resource };
+  const api = { kubeconfig: { config: kubeConfig }, place: { namespace: "kafka", name: "events" } };
+  const cluster = Promise.resolve({ resource } as unknown as FoundCluster);
   const contents = new BundleContents(nodeClock);
-  await new KubernetesSources(contents, cluster as unknown as FoundCluster).collect().finally(() => server.close());
+  await new KubernetesSources(contents, api as ClusterApi).collect(cluster).finally(() => server.close());
 
   const { files, missing } = contents.finish();
   expect(JSON.stringify([...files, missing]).match(/.{0,40}(?:MARKER|987654)/g)).toBeNull();

@@ -5,7 +5,7 @@ import { collectionPath, objectPath } from "../../../operator/adapters/kubernete
 import { dataOf, fieldsOf, type Kind, type KubernetesObject, kinds } from "../../../operator/ports/kubernetes.ts";
 import { BROKER_HTTP_PORT } from "../../../operator/resources/listeners.ts";
 import { CLUSTER_LABEL, INSTANCE_LABEL, namesOf } from "../../../operator/specs/naming.ts";
-import type { FoundCluster } from "../../client/kubernetes/kubernetes-access.ts";
+import type { ClusterApi, FoundCluster } from "../../client/kubernetes/kubernetes-access.ts";
 import { type BundleContents, REQUEST_TIMEOUT_MS, RESPONSE_BYTES_MAX } from "./bundle-contents.ts";
 import { podMetrics } from "./pod-metrics.ts";
 
@@ -34,7 +34,7 @@ const containerOf = (pod: KubernetesObject): string | undefined =>
   fieldsOf<V1Pod>(pod).spec?.containers.find(({ name }) => CONTAINERS.includes(name))?.name;
 
 /** Null if the Secret cannot be read. */
-export async function internalTokenOf({ place, ask }: FoundCluster): Promise<string | null> {
+export async function internalTokenOf({ place, ask }: ClusterApi): Promise<string | null> {
   const { status, body } = await ask(objectPath({ kind: "Secret", ...place, name: namesOf(place.name).secret }));
   const encoded = status === 200 ? dataOf(body as KubernetesObject)["current"] : undefined;
   return encoded === undefined ? null : Buffer.from(encoded, "base64").toString().trim();
@@ -42,37 +42,40 @@ export async function internalTokenOf({ place, ask }: FoundCluster): Promise<str
 
 export class KubernetesSources {
   readonly #contents: BundleContents;
-  readonly #cluster: FoundCluster;
+  readonly #cluster: ClusterApi;
   readonly #config: KubeConfig;
   readonly #client: ApiClient;
 
-  constructor(contents: BundleContents, cluster: FoundCluster) {
+  constructor(contents: BundleContents, cluster: ClusterApi) {
     this.#contents = contents;
     this.#cluster = cluster;
     this.#config = cluster.kubeconfig.config;
     this.#client = new ApiClient(this.#config);
   }
 
-  async collect(): Promise<void> {
+  /** The other files do not depend on the Cluster resource, which may be unreadable. */
+  async collect(found: Promise<Pick<FoundCluster, "resource">>): Promise<void> {
     const contents = this.#contents;
-    const { place, resource } = this.#cluster;
-    const { namespace, name } = place;
+    const { namespace, name } = this.#cluster.place;
     const listed = (kind: Kind, list: () => Promise<KubernetesObject[]>): Promise<KubernetesObject[] | null> =>
       contents.json(`resources/${kinds[kind].plural}.json`, list);
     const podSelector = `${NAME_LABEL} in (${POD_NAMES}),${INSTANCE_LABEL}=${name}`;
     const [pods, operators, ...others] = await Promise.all([
       listed("Pod", () => this.#list("Pod", namespace, podSelector)),
       contents.json("resources/operator-pods.json", () => this.#operatorPods()),
-      contents.json("resources/clusters.json", async () => [resource]),
+      contents.json("resources/clusters.json", async () => [(await found).resource]),
       ...OWNED_KINDS.map((kind) => listed(kind, () => this.#list(kind, namespace, `${CLUSTER_LABEL}=${name}`))),
       ...(["Topic", "User"] as const).map((kind) => listed(kind, () => this.#members(kind))),
     ]);
     const allPods = [...(pods ?? []), ...(operators ?? [])];
+    if (pods === null) {
+      for (const file of ["logs/", "metrics/"]) contents.skip(file, "the Cluster's pods could not be listed");
+    }
     await Promise.all([
-      contents.json("status.json", async () => resource.status ?? {}),
+      contents.json("status.json", async () => (await found).resource.status ?? {}),
       contents.json("kubernetes-version.json", () => this.#get<object>("/version")),
       contents.json("events.json", () => this.#events([pods, ...others].flatMap((objects) => objects ?? []))),
-      listed("Node", () => this.#nodes(allPods)),
+      allPods.length === 0 ? null : listed("Node", () => this.#nodes(allPods)),
       // A pod on an unreachable node takes the whole timeout of each request, so all logs come before all metrics.
       ...allPods.flatMap((pod) => this.#logs(pod)),
       ...allPods.map((pod) => this.#metrics(pod)),
@@ -131,10 +134,10 @@ export class KubernetesSources {
     return nodes.map((node) => ({ ...node, status: { ...(node["status"] as object), images: undefined } }));
   }
 
-  /** The Events of these objects, and of broker pods that no longer exist. */
+  /** The Events of the Cluster, of these objects, and of broker pods that no longer exist. */
   async #events(objects: readonly KubernetesObject[]): Promise<object[]> {
     const { namespace, name } = this.#cluster.place;
-    const keys = new Set(objects.map(({ kind, metadata }) => `${kind}/${metadata.name}`));
+    const keys = new Set([`Cluster/${name}`, ...objects.map(({ kind, metadata }) => `${kind}/${metadata.name}`)]);
     return (await this.#list("Event", namespace)).flatMap((object) => {
       const { involvedObject, source, reportingComponent, message, ...event } = fieldsOf<CoreV1Event>(object);
       const key = `${involvedObject?.kind}/${involvedObject?.name}`;

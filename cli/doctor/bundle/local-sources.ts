@@ -30,6 +30,7 @@ export async function collectLocal(contents: BundleContents, data: string): Prom
     return entriesOf(path.join(data, "logs")).filter((name) => LOG_FILE.test(name));
   });
   const running = await contents.json(CLUSTER_FILE, async () => runningCluster(data));
+  if (running === null) contents.skip("metrics/", "the brokers' addresses are unknown");
   await Promise.all([
     contents.json(IDENTITY_FILE, async () => identityIn(data)),
     contents.json("status.json", () => status(data)),

@@ -21,7 +21,7 @@ export const bundleOptions = (): Option[] => [
 /** @throws CommanderError for an option that would have no effect. */
 export function rejectUnusedOptions(command: Command): void {
   const { bundle, cpuProfile, cpuProfileDuration } = command.opts();
-  if (bundle === "") command.error("--bundle must be the name of a file");
+  if (bundle === "" || bundle === "-") command.error("--bundle must be the name of a file");
   if (cpuProfile !== undefined && bundle === undefined) command.error("--cpu-profile requires --bundle");
   if (cpuProfileDuration !== undefined && cpuProfile === undefined) {
     command.error("--cpu-profile-duration requires --cpu-profile");
