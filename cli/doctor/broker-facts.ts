@@ -40,6 +40,7 @@ interface Reading {
   readonly deadline: AbortSignal;
   /** According to the controller. Metadata silently omits the topics that a user may not describe. */
   readonly topicCount: Fact<number>;
+  readonly hasAuthorizer: boolean;
 }
 
 const TOPICS_PER_REQUEST = 500;
@@ -101,7 +102,9 @@ async function factsFrom(client: AdminClient, { deadline, topicCount }: Reading)
   const allTopics = async (): Promise<TopicFacts[]> => {
     if (topicCount instanceof Unknown) throw topicCount;
     if (view.topics.size >= topicCount) return await topicsOf(client, view);
-    throw new Unknown(`the user of --command-config may describe only ${view.topics.size} of ${topicCount}`);
+    throw new Unknown(
+      `the user may describe only ${view.topics.size} of ${topicCount}; pass an administrator's --command-config`,
+    );
   };
   const [topics, config, disks] = await Promise.all([
     readFact("the topics", allTopics(), deadline),
@@ -113,18 +116,20 @@ async function factsFrom(client: AdminClient, { deadline, topicCount }: Reading)
 
 /** @throws TidemarkError BAD_INPUT for an invalid `--command-config`. */
 export async function readBrokerFacts(options: ClientOptions, reading: Reading): Promise<BrokerFacts> {
-  const isAdministrator = options.commandConfig === undefined;
+  const usesDefaultCredentials = options.commandConfig === undefined;
   let badInput: unknown = null;
   const opening = brokerAccess(options).catch((error: unknown) => {
-    if (!isAdministrator && isTidemarkError(error) && error.code === "BAD_INPUT") badInput = error;
+    if (!usesDefaultCredentials && isTidemarkError(error) && error.code === "BAD_INPUT") badInput = error;
     throw error;
   });
   const access = await readFact("from the brokers", opening, reading.deadline);
   if (isTidemarkError(badInput)) throw badInput;
   if (access instanceof Unknown) return unknownBrokerFacts(access);
+  // On a listener without authentication, the command is the anonymous user, and not the administrator.
+  const seesAllTopics = !reading.hasAuthorizer || (usesDefaultCredentials && access.security.sasl !== undefined);
   const client = new AdminClient(access);
   try {
-    return await factsFrom(client, isAdministrator ? { ...reading, topicCount: 0 } : reading);
+    return await factsFrom(client, seesAllTopics ? { ...reading, topicCount: 0 } : reading);
   } finally {
     client.close();
     access.close();

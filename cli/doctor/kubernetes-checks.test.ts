@@ -169,6 +169,11 @@ test("a user who may read only the Cluster passes only the checks that need noth
   expect([report.result, ...passed(report)]).toEqual(["incomplete", "health", "security", "certificates", "backup"]);
 });
 
+test("health does not pass without the conditions that it reports", async () => {
+  const report = await reportWith({ status: { conditions: [{ type: "Ready", status: "True" }] } });
+  expect(passed(report)).not.toContain("health");
+});
+
 test.each([
   ["stale", { lastHeartbeatTime: "2020-01-01T00:00:00Z" }, "failed"],
   ["missing", { conditions: [] }, "failed"],

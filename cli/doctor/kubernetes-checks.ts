@@ -4,7 +4,7 @@ import { millisecondsOf } from "../../operator/resources/duration.ts";
 import { CONTROLLER_OUTAGE_EFFECT } from "../terminal/controller-outage.ts";
 import { counted, namesText, spanText } from "../terminal/units.ts";
 import { BACKUP_FAILS, CERTIFICATE_FAILS, disk, minIsr, NO_BACKUP, REDUCED_REDUNDANCY } from "./broker-checks.ts";
-import { type Checks, type Findings, failed, known, warning } from "./check.ts";
+import { type Checks, type Findings, failed, known, Unknown, warning } from "./check.ts";
 import { currentCondition, expectTrue, findingOf, isReported, rejectStatus } from "./conditions.ts";
 import type { KubernetesFacts } from "./kubernetes-facts.ts";
 import { followerFetching, spareBroker, syncing, zones } from "./placement-checks.ts";
@@ -28,7 +28,8 @@ function* health(facts: KubernetesFacts): Findings {
   ] as const;
   for (const [type, status, consequence] of expected) {
     const condition = currentCondition(facts, type);
-    if (condition === undefined || condition.status === status) continue;
+    if (condition === undefined) throw new Unknown(`the Cluster has no condition ${type}`);
+    if (condition.status === status) continue;
     yield findingOf(condition, consequence);
     break;
   }

@@ -103,7 +103,7 @@ export async function readKubernetesFacts(api: Api, options: ClientOptions): Pro
   const topicCount = typeof count === "number" ? count : new Unknown("the Cluster's status does not count them");
   const [resources, brokers] = await Promise.all([
     readResourceFacts(api, deadline),
-    readBrokerFacts(options, { deadline, topicCount }),
+    readBrokerFacts(options, { deadline, topicCount, hasAuthorizer: api.resource.spec.authorization !== undefined }),
   ]);
   return { ...resources, ...brokers };
 }

@@ -52,8 +52,10 @@ export async function readLocalFacts(options: ClientOptions): Promise<LocalFacts
   const status = await readFact("the controller's status", askController(), deadline);
   const topicCount = status instanceof Unknown ? status : status.topics.length;
   const identity = readIdentity(path.resolve(data, IDENTITY_FILE));
+  const hasAuthorizer =
+    identity === null || identity === "unreadable" || identity.security?.authorization !== undefined;
   return {
-    ...(await readBrokerFacts({ ...options, isDataNamed: true }, { deadline, topicCount })),
+    ...(await readBrokerFacts({ ...options, isDataNamed: true }, { deadline, topicCount, hasAuthorizer })),
     data,
     nowMs: Date.now(),
     brokerCount: running.brokers.length,

@@ -2,6 +2,8 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
+import { readBrokerFacts } from "../../cli/doctor/broker-facts.ts";
+import { Unknown } from "../../cli/doctor/check.ts";
 import type { Report } from "../../cli/doctor/report.ts";
 import { LiveSite } from "../harness/live-site.ts";
 
@@ -34,6 +36,10 @@ test("a single broker gets findings, and no advice for Kubernetes", async () => 
   expect(out).toMatch(/\nFAILED +syncing .*\nwarning +security .*\nFAILED +backup /s);
   expect(out).toContain(`tidemark up --data ${plain.folder} --secure`);
   expect(out).not.toMatch(/spec\.|kube|chart|operator|\bpod|\bnode|zone|not checked {2}/i);
+
+  // An authorizer hides topics from the anonymous user of a listener without authentication.
+  const reading = { deadline: new AbortController().signal, topicCount: 99, hasAuthorizer: true };
+  expect((await readBrokerFacts({ data: plain.folder, isDataNamed: true }, reading)).topics).toBeInstanceOf(Unknown);
   await plain.dispose();
 });
 
