@@ -9,7 +9,7 @@ import type { Target } from "./target.ts";
 
 /**
  * Runs every check that applies to the target. Requests without a response may still be pending afterwards.
- * @throws TidemarkError if a local cluster is not running, the Cluster cannot be read, or `--command-config` is invalid.
+ * @throws TidemarkError if a local cluster is not running, the Cluster is unreadable, or `--command-config` is invalid.
  */
 export async function diagnose(target: Target, options: ClientOptions): Promise<Report> {
   if (target.kind === "local") return reportOf(target.data, resultsOf(LOCAL_CHECKS, await readLocalFacts(options)));

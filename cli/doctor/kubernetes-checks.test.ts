@@ -127,6 +127,11 @@ test.each<[string, Changes, string]>([
   ["no follower fetching, and no syncing in three zones", { spec: { config: {} } }, "follower-fetching warning"],
   ["no syncing in one zone", { topic: { assignments: [[0, 1, 2]], isSynced: false } }, "zones failed, syncing failed"],
   ["no syncing in unknown zones", { spec: { rack: undefined, config: {} } }, "zones warning, syncing warning"],
+  [
+    "no syncing in racks that are nodes",
+    { spec: { rack: { topologyKey: "kubernetes.io/hostname" }, config: {} } },
+    "zones warning, syncing warning",
+  ],
   ["min ISR 1", { topic: { minIsr: 1 } }, "min-isr failed"],
   ["min ISR 3", { topic: { minIsr: 3 } }, "min-isr failed"],
   ["unclean elections", { topic: { allowsUncleanElection: true } }, "min-isr warning"],

@@ -11,10 +11,14 @@ import type { KubernetesFacts } from "./kubernetes-facts.ts";
 const RACK_AWARE_SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 const NOT_HEALED = "After the loss of a node and its volumes, partitions stay under-replicated until you act.";
 
-/** Null without `spec.rack`: with `brokersPerNode` the racks are then nodes, which can be in one zone. */
-function zonesOf({ cluster, racks }: KubernetesFacts, brokers?: readonly number[]): Set<string> | null {
-  if (cluster.spec.rack === undefined) return null;
-  const byBroker = known(racks);
+/** Otherwise a rack is at most a node, and all nodes can be in one zone. */
+const racksAreZones = ({ cluster: { spec } }: KubernetesFacts): boolean =>
+  spec.rack !== undefined && spec.rack.topologyKey !== "kubernetes.io/hostname";
+
+/** Null if the racks are not zones. */
+function zonesOf(facts: KubernetesFacts, brokers?: readonly number[]): Set<string> | null {
+  if (!racksAreZones(facts)) return null;
+  const byBroker = known(facts.racks);
   const down = brokers?.find((broker) => !byBroker.has(broker));
   if (down !== undefined) throw new Unknown(`the zone of broker ${down} is unknown while it is down`);
   return new Set((brokers ?? [...byBroker.keys()]).flatMap((broker) => byBroker.get(broker) ?? []));
@@ -45,13 +49,13 @@ export function* spareBroker(facts: KubernetesFacts): Findings {
 
 export function* zones(facts: KubernetesFacts): Findings {
   const consequence = "The loss of one zone can take partitions offline.";
-  if (facts.cluster.spec.rack === undefined) {
+  if (!racksAreZones(facts)) {
     const fix = "Set spec.rack.topologyKey: topology.kubernetes.io/zone, unless all nodes are in one zone.";
     yield warning("Replicas are placed without regard to zones.", consequence, fix);
   }
   const sharedFailure = "One failure can take down several replicas of a partition.";
   yield* rejectStatus(facts, "ReplicasSpread", { status: "False", consequence: sharedFailure });
-  if (facts.cluster.spec.rack === undefined) return "";
+  if (!racksAreZones(facts)) return "";
   if ((yield* expectTrue(facts, "RacksKnown", { consequence })).status === "False") return "";
   const count = zonesOf(facts)!.size;
   const crowded = known(facts.topics).filter(({ assignments }) =>
@@ -91,7 +95,7 @@ export function* syncing(facts: KubernetesFacts): Findings {
     ({ isSynced, assignments }) => !isSynced && assignments.some((one) => (zonesOf(facts, one)?.size ?? 0) < 2),
   );
   if (exposed.length > 0) {
-    const hasZones = facts.cluster.spec.rack !== undefined;
+    const hasZones = racksAreZones(facts);
     yield (hasZones ? failed : warning)(
       `Records are acknowledged before they are synced in ${topicNames(exposed)}.`,
       `The replicas ${hasZones ? "are" : "may be"} in one zone, where a power loss can lose acknowledged records.`,
