@@ -7,13 +7,13 @@ import { decodeRequest, encodeResponse, SIZE_BYTES } from "#protocol/frame.ts";
 import { ask } from "../test/harness/protocol/ask.ts";
 import { Connection } from "../test/harness/protocol/connection.ts";
 import { regionOf } from "./report/document.ts";
-import { type Row, ratioOf, tableOf } from "./report/report.ts";
+import { type Row, tableOf } from "./report/report.ts";
 import { summarise } from "../test/harness/measurement/statistics.ts";
 import { p99Of } from "./workloads/steady-batches.ts";
 
 const one = (value: number) => summarise([value]);
 const row: Row = {
-  group: "Latency",
+  group: "Consume",
   figure: "f",
   unit: "ms",
   better: "less",
@@ -30,14 +30,17 @@ describe("figures of several runs", () => {
 });
 
 describe("a row of the table", () => {
-  test("has the ratio of the medians", () => {
-    expect(ratioOf(row)).toBe(0.25);
-    expect(tableOf([row])).toContain("| f | 2.00 ms | 8.00 ms | 0.25 × |");
+  test("names the better system, with the ratio of the medians", () => {
+    expect(tableOf([row])).toContain("| f | 2.00 ms | 8.00 ms | Tidemark, 4.0 × |");
+    expect(tableOf([{ ...row, better: "more" }])).toContain("| Kafka, 4.0 × |");
+  });
+
+  test("names no better system if the ranges overlap", () => {
+    expect(tableOf([{ ...row, tidemark: summarise([1, 2, 9]) }])).toContain("| 8.00 ms | neither |");
   });
 
   test("shows what is missing as missing", () => {
-    expect(ratioOf({ ...row, kafka: undefined })).toBeUndefined();
-    expect(tableOf([{ ...row, kafka: undefined }])).toContain("| f | 2.00 ms | – | – |");
+    expect(tableOf([row, { ...row, kafka: undefined }])).toContain("| f | 2.00 ms | – | – |");
   });
 });
 
@@ -45,8 +48,8 @@ describe("docs/reference/benchmarks.md", () => {
   const read = (name: string): string => readFileSync(new URL(`../docs/reference/${name}`, import.meta.url), "utf8");
   const page = read("benchmarks.md");
 
-  test("has no two details of the same name", () => {
-    const names = regionOf(page, "details").match(/^\| (?!\*\*|figure |warm-up )[^|]+/gm) ?? [];
+  test("has no two figures for sizing of the same name", () => {
+    const names = regionOf(page, "sizing").match(/^\| (?!\*\*|figure |warm-up )[^|]+/gm) ?? [];
     expect(names.length).toBeGreaterThan(10);
     expect(new Set(names).size).toBe(names.length);
   });

@@ -2,8 +2,8 @@ import { deleteTopic } from "../../test/harness/protocol/requests.ts";
 import { end, makeTopic, type Running, until, withConnection } from "../../test/harness/systems/system.ts";
 import type { SlowVolume } from "../slow-disk/slow-volume.ts";
 import { Driver, type Offer } from "./driver.ts";
-import { type ClientName, driverProgram } from "./driver-build.ts";
-import { type SystemName, variantOf } from "./result.ts";
+import { driverProgram } from "./driver-build.ts";
+import { type Subject, type SystemName, variantOf } from "./result.ts";
 
 /** Bounds a long run. Smaller segments would roll on all partitions at once in many rounds. */
 const RETENTION = { "segment.bytes": `${48 * 2 ** 20}`, "retention.bytes": `${4 * 2 ** 20}` };
@@ -18,13 +18,16 @@ interface Stream {
   readonly driver: Driver;
 }
 
+/** The client, and in the variant of `system` the kind of its topics. */
+export type Workload = Omit<Subject, "brokers">;
+
 interface Session {
-  readonly client: ClientName;
+  readonly workload: Workload;
   /** The measured stream, and in a mixed cluster its synced neighbour. */
   readonly streams: readonly Stream[];
 }
 
-/** A running cluster, with one client and its topics at a time. */
+/** A running cluster, with one workload at a time: idle partitions would slow down Kafka's followers. */
 export class Cluster {
   readonly system: SystemName;
   readonly running: Running;
@@ -61,14 +64,15 @@ export class Cluster {
     return (await Promise.all(rounds))[0]!;
   }
 
-  /** Replaces another client, and deletes that client's topic. Resolves to false if `client` was connected already. */
-  async connect(client: ClientName): Promise<boolean> {
-    if (this.#session?.client === client) return false;
+  /** Replaces another workload, and deletes its topics. Resolves to false if `workload` was connected already. */
+  async connect(workload: Workload): Promise<boolean> {
+    const { system, client } = workload;
+    if (this.#session?.workload.system === system && this.#session.workload.client === client) return false;
     await this.#disconnect();
-    const variant = variantOf(this.system);
+    const variant = variantOf(system);
     const streams = [await this.#openStream(client, variant === "synced" || variant === "no-wal" ? SYNCED : {})];
     if (variant === "mixed") streams.push(await this.#openStream(client, SYNCED));
-    this.#session = { client, streams };
+    this.#session = { workload, streams };
     // This round writes to every partition, and ends only after both groups have joined.
     await this.round({ rate: 2000, durationMs: this.#partitions });
     return true;
@@ -78,10 +82,10 @@ export class Cluster {
   async freeVolumes(): Promise<void> {
     const hasSpace = (): boolean => this.volumes.every((volume) => volume.usedBytes() <= VOLUME_BYTES_MAX);
     if (hasSpace()) return;
-    const { client } = this.#session!;
+    const { workload } = this.#session!;
     await this.#disconnect();
     await until("the deletion of the topics", hasSpace, { limitMs: 120_000 });
-    await this.connect(client);
+    await this.connect(workload);
     for (const volume of this.volumes) volume.trim();
   }
 
@@ -92,7 +96,7 @@ export class Cluster {
     await this.running.stop({ keepsData: this.volumes.length > 0 });
   }
 
-  async #openStream(client: ClientName, durability: Record<string, string>): Promise<Stream> {
+  async #openStream(client: Workload["client"], durability: Record<string, string>): Promise<Stream> {
     const [topic, partitions] = [`capacity-${++this.#topics}`, this.#partitions];
     const config = { ...RETENTION, ...durability };
     await makeTopic(this.running.brokers[0]!, { name: topic, partitions, replicas: this.brokers, config });

@@ -1,10 +1,15 @@
 /* The further figures of a run on limited volumes. */
-import { summarise } from "../../test/harness/measurement/statistics.ts";
 import { digits, markdownOf } from "../report/report.ts";
-import { describeSubject, latencyRounds, productOf, type Result, type Round, roundsOf, variantOf } from "./result.ts";
-
-const medianOf = (rounds: readonly Round[], valueOf: (round: Round) => number): number =>
-  summarise(rounds.map(valueOf)).median;
+import {
+  describeSubject,
+  latencyRounds,
+  medianOf,
+  productOf,
+  type Result,
+  type Round,
+  roundsOf,
+  variantOf,
+} from "./result.ts";
 
 const p99Of = (rounds: readonly Round[]): number => medianOf(rounds, ({ latency }) => latency?.p99Ms ?? Infinity);
 

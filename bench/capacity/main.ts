@@ -1,27 +1,36 @@
 /* node bench/main.ts capacity: what one core carries, and at what latency. See bench/README.md. */
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import path from "node:path";
 import { root } from "../../test/harness/root.ts";
 import { baseCheckout } from "../against/base-checkout.ts";
-import { messagesOf, say } from "../figures/context.ts";
+import { say } from "../figures/context.ts";
 import { requireDiskSpace } from "../measurement/disk-space.ts";
+import { fsyncMsOf } from "../measurement/fsync-time.ts";
 import { holdMemory } from "../measurement/memory.ts";
-import { describeSetup, today } from "../report/document.ts";
+import { runBenchmark } from "../report/program.ts";
+import {
+  CACHE,
+  describeKafka,
+  describeRun,
+  newResultFile,
+  readResult,
+  requireResumable,
+  saveResult,
+} from "../report/run.ts";
 import { requiredJars } from "../../test/harness/systems/jars.ts";
 import { kafkaSystem } from "../../test/harness/systems/kafka-system.ts";
-import { killStartedAtExit, type System } from "../../test/harness/systems/system.ts";
+import type { System } from "../../test/harness/systems/system.ts";
 import { tidemarkOf } from "../../test/harness/systems/tidemark-system.ts";
 import { BrokerVolumes, describeLimits } from "../slow-disk/broker-volumes.ts";
 import { diskTable } from "./disk-table.ts";
 import { PARTITIONS } from "./driver.ts";
 import { CLIENTS, driverProgram, versionOf } from "./driver-build.ts";
+import { loadTable } from "./load-table.ts";
 import { type Options, parseOptions } from "./options.ts";
 import { publish, publishedPart, RESULT_FILE } from "./publish.ts";
-import { type Product, productOf, type Result, type SystemName } from "./result.ts";
+import { type Product, productOf, type Result } from "./result.ts";
 import { measureMissing } from "./run.ts";
 import { capacityTable } from "./table.ts";
-
-const CACHE = path.join(root, ".cache", "bench");
 
 async function systemOf(name: Product, { base = "" }: Options): Promise<System> {
   if (name === "kafka") return kafkaSystem(await requiredJars());
@@ -30,29 +39,26 @@ async function systemOf(name: Product, { base = "" }: Options): Promise<System> 
   return tidemarkOf(baseCheckout(base, { usage: `bench: ${base} is neither a commit nor the path of a checkout` }));
 }
 
-function readResult(file: string): Result {
-  const result = JSON.parse(readFileSync(file, "utf8")) as Result;
-  if (!Array.isArray(result.discarded)) throw new Error(`${file} is not a result of make bench-capacity`);
-  return result;
-}
+const readCapacity = (file: string): Result => readResult<Result>(file, "discarded");
 
-const departuresOf = ({ limits, partitions, p99Max }: Options): string[] => [
+const departuresOf = ({ limits, partitions }: Options): string[] => [
   ...(limits === undefined ? [] : [describeLimits(limits)]),
   ...(partitions === PARTITIONS ? [] : [`${partitions} partitions`]),
-  ...(p99Max === undefined ? [] : [`highest rate with a p99 of at most ${p99Max} ms`]),
 ];
 
 function resultToComplete(file: string, options: Options, isMemoryPinned: boolean): Result {
   const clients = CLIENTS.map((client) => `${client} ${versionOf(client)}`);
-  const setup = [
-    describeSetup(),
-    ...clients,
-    ...departuresOf(options),
-    ...(isMemoryPinned ? [] : ["free memory not pinned"]),
-  ].join(", ");
-  if (!existsSync(file)) return { date: today(), setup, rounds: [], discarded: [] };
-  const saved = readResult(file);
-  if (saved.setup !== setup) throw new Error(`${file} was measured on another setup: ${saved.setup}`);
+  const others = [describeKafka(), ...clients, ...departuresOf(options)];
+  const current: Result = {
+    ...describeRun(isMemoryPinned ? others : [...others, "free memory not pinned"]),
+    p99MaxMs: options.p99MaxMs,
+    ...(options.limits === undefined ? { fsyncMs: fsyncMsOf(CACHE) } : {}),
+    rounds: [],
+    discarded: [],
+  };
+  if (!existsSync(file)) return current;
+  const saved = readCapacity(file);
+  requireResumable({ earlier: saved, current }, ["p99MaxMs"]);
   const { kept = [], disturbed = [] } = Object.groupBy(saved.rounds, (round) =>
     round.isDisturbed ? "disturbed" : "kept",
   );
@@ -60,20 +66,16 @@ function resultToComplete(file: string, options: Options, isMemoryPinned: boolea
 }
 
 async function measure(options: Options): Promise<void> {
-  const file = options.resume ?? path.join(CACHE, `capacity-${new Date().toISOString().replace(/:|\..*/g, "")}.json`);
+  const file = options.resume ?? newResultFile("capacity");
   const { limits } = options;
   if (limits === undefined) requireDiskSpace(root);
-  const systems = new Map<SystemName, System>();
-  for (const name of options.systems) systems.set(name, await systemOf(productOf(name), options));
+  const systems = new Map<Product, System>();
+  for (const name of new Set(options.systems.map(productOf))) systems.set(name, await systemOf(name, options));
   for (const client of options.clients) await driverProgram(client);
   const held = options.pinMemory ? await holdMemory(CACHE) : undefined;
   if (held !== undefined) say(held.says);
   const result = resultToComplete(file, options, (held?.pages ?? 0) > 0);
-  const save = (): void => {
-    writeFileSync(`${file}.new`, JSON.stringify(result));
-    renameSync(`${file}.new`, file);
-  };
-  mkdirSync(path.dirname(file), { recursive: true });
+  const save = (): void => saveResult(file, result);
   save();
   say(`saving every round; ARGS="--resume ${file}" continues this run`);
   const directory = path.join(CACHE, `capacity-${process.pid}`);
@@ -84,19 +86,16 @@ async function measure(options: Options): Promise<void> {
   volumes?.delayFsyncs();
   await measureMissing({ options, systems, directory, volumes, result, save });
   held?.release();
-  const tables = [capacityTable(result, options.rates), ...(volumes === undefined ? [] : [diskTable(result)])];
-  console.log(`\n${tables.join("\n\n")}\n\n${result.setup}`);
+  const tables = [capacityTable(result, options.rates), loadTable(result), volumes && diskTable(result)];
+  console.log(`\n${tables.filter((table) => table !== undefined).join("\n\n")}\n\n${result.setup}`);
 }
 
-killStartedAtExit();
-try {
+await runBenchmark(async () => {
   const options = parseOptions();
   if (options.publish === undefined) await measure(options);
   else {
-    publish(publishedPart(readResult(options.publish), options.brokers), root);
-    say(`written: README.md, docs/reference/benchmarks.md and ${RESULT_FILE}`);
+    publish(publishedPart(readCapacity(options.publish), options), root);
+    say(`written: README.md, docs/reference/benchmarks.md and ${RESULT_FILE}; run make format before you commit them`);
   }
-} catch (error) {
-  console.error(`bench: ${messagesOf(error).join(": ")}`);
-  process.exit(1);
-}
+  return 0;
+});

@@ -2,24 +2,32 @@
 import { FULL_WARM_UP } from "../measurement/warm-up.ts";
 import type { Options } from "./options.ts";
 import { hasPassed, latencyRounds, productOf, type Round, type SystemName } from "./result.ts";
-import { exceedsCapacity, nextStep, type Step } from "./search.ts";
+import { exceedsCapacity, nextStep, OVERLOAD, type Step } from "./search.ts";
 import { JIT_SHARE_MAX } from "./warm-up.ts";
 
 const FOREIGN_SHARE_MAX = 0.1;
 
-type Extent = Pick<Options, "search" | "overload" | "rates" | "rounds">;
+type Extent = Pick<Options, "search" | "overload" | "rates" | "rounds" | "p99MaxMs">;
 
-/** The next round of the subject that has had `rounds`, or undefined if its figures are complete. */
-export function missingStep(rounds: readonly Round[], extent: Extent): Step | undefined {
-  if (extent.overload) {
-    if (rounds.filter(({ purpose }) => purpose === "overload").length < extent.rounds) return nextStep([]);
-  } else if (extent.search && nextStep(rounds) !== undefined) return nextStep(rounds);
+function missingLatencyStep(rounds: readonly Round[], extent: Extent): Step | undefined {
+  const isOmitted = (rate: number): boolean => extent.p99MaxMs === undefined && exceedsCapacity(rounds, rate);
   // Each pass has all rates, so a slow minute of the machine affects only one round of a rate.
   const countAt = (rate: number): number => latencyRounds(rounds, rate).length;
   const [rate] = extent.rates
-    .filter((rate) => countAt(rate) < extent.rounds && !exceedsCapacity(rounds, rate))
+    .filter((rate) => countAt(rate) < extent.rounds && !isOmitted(rate))
     .sort((one, other) => countAt(one) - countAt(other));
   return rate === undefined ? undefined : { purpose: "latency", rate };
+}
+
+/** The next round of the subject that has had `rounds`, or undefined if its figures are complete. */
+export function missingStep(rounds: readonly Round[], extent: Extent): Step | undefined {
+  const latencyStep = missingLatencyStep(rounds, extent);
+  if (extent.overload) {
+    return rounds.filter(({ purpose }) => purpose === "overload").length < extent.rounds ? OVERLOAD : latencyStep;
+  }
+  const searchStep = extent.search ? nextStep(rounds, extent) : undefined;
+  // With a limit for p99, the fixed rates narrow the search. Without one, the search rules out fixed rates.
+  return extent.p99MaxMs === undefined ? (searchStep ?? latencyStep) : (latencyStep ?? searchStep);
 }
 
 export const warmUpMsOf = (system: SystemName, options: Options): number =>
@@ -35,7 +43,8 @@ export function isDisturbed(
 ): boolean {
   const { purpose, cpu } = round;
   // A disturbance cannot help a system to sustain a rate, and a search needs only a rough start.
-  if ((purpose === "search" && hasPassed(round)) || (purpose === "overload" && !limits.overload)) return false;
+  if ((purpose === "search" || purpose === "confirmation") && hasPassed(round)) return false;
+  if (purpose === "overload" && !limits.overload) return false;
   const isCompiling = cpu.jit > JIT_SHARE_MAX && !round.isTrial;
   return 100 * cpu.steal > limits.stealMax || cpu.foreign > FOREIGN_SHARE_MAX || isCompiling;
 }

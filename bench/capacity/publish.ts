@@ -1,14 +1,17 @@
 /* Writes a result to the benchmarks page and the README. */
-import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { withRegion } from "../report/document.ts";
-import { CLIENTS } from "./driver-build.ts";
+import { BENCHMARKS_PAGE, README, type Regions, resultFileOf, writeRegions } from "../report/document.ts";
+import { digits } from "../report/report.ts";
+import { originOf, saveResult } from "../report/run.ts";
+import type { Options } from "./options.ts";
 import { missingStep } from "./plan.ts";
-import { describeSubject, METHOD, type Result, type Round, roundsOf } from "./result.ts";
+import { describeSubject, METHOD, type Result, type Round, roundsOf, type Subject } from "./result.ts";
 import { percent } from "./round.ts";
-import { capacityTable } from "./table.ts";
+import { capacityTable, kafkaLeadsOf, summaryTable } from "./table.ts";
 
-export const RESULT_FILE = path.join("docs/reference", "benchmarks-capacity.json");
+export const RESULT_FILE = resultFileOf("capacity");
+
+const SYSTEMS = ["tidemark", "kafka", "tidemark-synced", "kafka-synced"] as const;
 
 function defectOf(rounds: readonly Round[]): string | undefined {
   if (rounds.some(({ isTrial }) => isTrial)) return "had a shortened warm-up or another window; start a new run";
@@ -17,45 +20,61 @@ function defectOf(rounds: readonly Round[]): string | undefined {
   return isComplete ? undefined : "lacks rounds; add them with --resume";
 }
 
-/** The rounds of Tidemark and Kafka with these cluster sizes. @throws Error unless they are complete and undisturbed */
-export function publishedPart(result: Result, sizes: readonly number[]): Result {
-  if (!sizes.includes(1)) throw new Error("cannot publish without the single broker: three JVMs starve on one core");
-  for (const system of ["tidemark", "kafka"] as const) {
-    for (const subject of sizes.flatMap((brokers) => CLIENTS.map((client) => ({ system, brokers, client })))) {
-      const defect = defectOf(roundsOf(result, subject));
-      if (defect !== undefined) throw new Error(`cannot publish: ${describeSubject(subject)} ${defect}`);
-    }
+/** The rounds of Tidemark and Kafka with these sizes and clients. @throws Error unless complete and undisturbed */
+export function publishedPart(result: Result, { brokers, clients }: Pick<Options, "brokers" | "clients">): Result {
+  if (!brokers.includes(1)) throw new Error("cannot publish without the single broker: three JVMs starve on one core");
+  if (result.p99MaxMs !== METHOD.p99MaxMs) throw new Error("cannot publish a run with --p99-max; start a new run");
+  const subjects = SYSTEMS.flatMap((system) =>
+    brokers.flatMap((size) => clients.map((client): Subject => ({ system, brokers: size, client }))),
+  );
+  for (const subject of subjects) {
+    const defect = defectOf(roundsOf(result, subject));
+    if (defect !== undefined) throw new Error(`cannot publish: ${describeSubject(subject)} ${defect}`);
   }
-  const isPublished = ({ system, brokers }: Round): boolean => system !== "base" && sizes.includes(brokers);
+  const names = subjects.map(describeSubject);
+  const isPublished = (round: Round): boolean => names.includes(describeSubject(round));
   return { ...result, rounds: result.rounds.filter(isPublished), discarded: result.discarded.filter(isPublished) };
 }
 
-/** The rows that favour Tidemark least: those of the single broker, with the latency at the highest fixed rate. */
-function readmeTable(result: Result): string {
-  const rounds = result.rounds.filter(({ brokers }) => brokers === 1);
-  return capacityTable({ ...result, rounds }, METHOD.rates.slice(-1));
-}
-
-function captionOf({ date, setup, rounds }: Result): string {
+function captionOf(result: Result): string {
+  const { rounds, fsyncMs } = result;
   const steal = Math.max(...rounds.filter(({ purpose }) => purpose !== "overload").map(({ cpu }) => cpu.steal));
-  const origin = `\`make bench-capacity\` on ${date} ([every round](${path.basename(RESULT_FILE)})): ${setup}.`;
-  return `${origin} The highest steal time of a round was ${percent(steal)}.`;
+  return [
+    originOf(result, { command: "make bench-capacity", file: RESULT_FILE }),
+    `The highest steal time of a round was ${percent(steal)}.`,
+    ...(fsyncMs === undefined ? [] : [`All brokers share one disk, on which an fsync takes ${digits(fsyncMs)} ms.`]),
+  ].join(" ");
 }
 
-/** The text of each file that shows the figures, by its path. */
-export function pagesOf(checkout: string, result: Result): Map<string, string> {
-  const section = [capacityTable(result, METHOD.rates), captionOf(result)].join("\n\n");
-  const page = (name: string, text: string): [string, string] => {
-    const file = path.join(checkout, name);
-    return [file, withRegion(readFileSync(file, "utf8"), { name: "capacity", text })];
+function legendOf(result: Result): string {
+  const leads = kafkaLeadsOf(result);
+  return [
+    `- **The highest rate** has held for ${METHOD.confirmationFactor * METHOD.seconds} s without a growing backlog,` +
+      " and is found to within 10 %. A *synced* topic has `flush.messages=1`.",
+    ...(leads.length === 0 ? [] : [`- **Kafka is ahead** in ${leads.join("; ")}.`]),
+  ].join("\n");
+}
+
+export function regionsOf(result: Result): Regions {
+  const section = [capacityTable(result), captionOf(result)];
+  if (result.p99MaxMs === undefined) {
+    // Only older versions have published such a run.
+    const single = { ...result, rounds: result.rounds.filter(({ brokers }) => brokers === 1) };
+    const table = capacityTable(single, [16_000]);
+    const readme = `1 KB records, TLS, two consumer groups (≥: saturated client):\n\n${table}`;
+    return { [BENCHMARKS_PAGE]: { capacity: section.join("\n\n") }, [README]: { capacity: readme } };
+  }
+  const workload = `Records of 1 KB per second with a p99 under ${result.p99MaxMs} ms, TLS and two consumer groups:`;
+  return {
+    [BENCHMARKS_PAGE]: { capacity: [...section, legendOf(result)].join("\n\n") },
+    [README]: { capacity: `${workload}\n\n${summaryTable(result)}` },
   };
-  return new Map([page("README.md", readmeTable(result)), page("docs/reference/benchmarks.md", section)]);
 }
 
 /** `result` comes from {@link publishedPart}. */
 export function publish(result: Result, checkout: string): void {
-  const rounded = (_key: string, value: unknown): unknown => (typeof value === "number" ? +value.toFixed(3) : value);
-  const json = JSON.stringify(result, rounded, 2);
-  for (const [file, text] of pagesOf(checkout, JSON.parse(json) as Result)) writeFileSync(file, text);
-  writeFileSync(path.join(checkout, RESULT_FILE), `${json}\n`);
+  const round = (_key: string, value: unknown): unknown => (typeof value === "number" ? +value.toFixed(3) : value);
+  const rounded = JSON.parse(JSON.stringify(result, round)) as Result;
+  writeRegions(checkout, regionsOf(rounded), ["capacity"]);
+  saveResult(path.join(checkout, RESULT_FILE), rounded);
 }

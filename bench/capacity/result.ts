@@ -1,4 +1,6 @@
 /* A run saves only its rounds. All figures, and the rounds that are still missing, are derived from them. */
+import { summarise } from "../../test/harness/measurement/statistics.ts";
+import type { RunDescription } from "../report/run.ts";
 import type { Delivery } from "./delivery.ts";
 import type { ClientName } from "./driver-build.ts";
 
@@ -20,7 +22,16 @@ export const productOf = (system: SystemName): Product => system.split("-")[0] a
 export const variantOf = (system: SystemName): Variant | undefined => /-(.*)/.exec(system)?.[1] as Variant | undefined;
 
 /** What a published result must have. */
-export const METHOD = { brokers: [3, 1], rates: [1000, 4000, 16_000], rounds: 3, seconds: 8 } as const;
+export const METHOD = {
+  brokers: [3, 1],
+  clients: ["franz-go"],
+  p99MaxMs: 100,
+  rates: [1000, 10_000],
+  rounds: 3,
+  seconds: 8,
+  /** A confirmation lasts this many windows, and so includes the background sync after 30 s. */
+  confirmationFactor: 4,
+} as const;
 
 export interface Subject {
   readonly system: SystemName;
@@ -52,12 +63,14 @@ export interface DiskUse {
 }
 
 export interface Round extends Subject, Delivery {
-  readonly purpose: "overload" | "search" | "latency";
+  readonly purpose: "overload" | "search" | "confirmation" | "latency";
   readonly rate: number;
   readonly cpu: CpuUse;
   /** Only on limited volumes. */
   readonly disk?: DiskUse;
-  /** Only in a search with a limit for p99. */
+  /** The highest of the brokers' means. Kafka has none. */
+  readonly eventLoopDelayMs?: number;
+  /** Only in a run with a limit for p99. */
   readonly isTooSlow?: boolean;
   /** True if the last attempt was disturbed too. */
   readonly isDisturbed: boolean;
@@ -65,9 +78,11 @@ export interface Round extends Subject, Delivery {
   readonly isTrial: boolean;
 }
 
-export interface Result {
-  readonly date: string;
-  readonly setup: string;
+export interface Result extends RunDescription {
+  /** The highest rate must have a p99 below this. Undefined if any latency passes. */
+  readonly p99MaxMs?: number | undefined;
+  /** Of the disk that the brokers share. */
+  readonly fsyncMs?: number;
   readonly rounds: Round[];
   /** The disturbed attempts that were repeated. */
   readonly discarded: Round[];
@@ -79,14 +94,18 @@ export const roundsOf = ({ rounds }: Result, { system, brokers, client }: Subjec
 export const latencyRounds = (rounds: readonly Round[], rate: number): Round[] =>
   rounds.filter((round) => round.purpose === "latency" && round.rate === rate);
 
+export const medianOf = (rounds: readonly Round[], valueOf: (round: Round) => number): number =>
+  summarise(rounds.map(valueOf)).median;
+
 export const hasPassed = ({ isSustained, isTooSlow }: Pick<Round, "isSustained" | "isTooSlow">): boolean =>
   isSustained && isTooSlow !== true;
 
 const SATURATED_IDLE_MAX = 0.05;
 
-/** True if the backlog grew while the client's CPU was saturated, so the brokers may carry more. */
-export const isClientLimited = ({ isSustained, cpu }: Round): boolean =>
-  !isSustained && cpu.clientIdle < SATURATED_IDLE_MAX;
+export const hasSaturatedClient = ({ cpu }: Round): boolean => cpu.clientIdle < SATURATED_IDLE_MAX;
+
+/** True if the round failed while the client's CPU was saturated, so the brokers may carry more. */
+export const isClientLimited = (round: Round): boolean => !hasPassed(round) && hasSaturatedClient(round);
 
 export const describeSize = (brokers: number): string => (brokers === 1 ? "1 broker" : `${brokers} brokers`);
 

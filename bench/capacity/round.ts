@@ -7,6 +7,7 @@ import { walFileOf } from "../slow-disk/broker-volumes.ts";
 import type { Cluster } from "./cluster.ts";
 import { type Cpus, foreignSeconds, jitSeconds, pin, timesOfCpu } from "./cpus.ts";
 import { type Delivery, deliveryOf, type Load } from "./delivery.ts";
+import { watchEventLoops } from "./event-loop-delay.ts";
 import { type CpuUse, describeSubject, type DiskUse, isClientLimited, productOf, type Round } from "./result.ts";
 
 /** The load outlasts the window, so that the window's last records do not meet an idle broker. */
@@ -57,7 +58,7 @@ export async function measureRound(
   { cpus, clusters }: Machine,
   cluster: Cluster,
   load: Load & { readonly backlogMax?: number },
-): Promise<Delivery & Pick<Round, "cpu" | "disk">> {
+): Promise<Delivery & Pick<Round, "cpu" | "disk" | "eventLoopDelayMs">> {
   // Stopping the other clusters with SIGSTOP would expire their sessions, and move their leaders.
   const parked = [...clusters].filter((other) => other !== cluster).flatMap(({ pids }) => pids);
   pin([...parked, process.pid], [cpus.parking]);
@@ -67,6 +68,7 @@ export async function measureRound(
   const mountPoints = [...clusters].flatMap(({ volumes }) => volumes.map(({ mountPoint }) => mountPoint));
   await run("sync", ["--file-system", root, ...mountPoints]);
   // These scans take milliseconds, so they stay outside the load.
+  const readEventLoops = await watchEventLoops(cluster.running.brokers);
   const readBackground = meter(() => ({
     foreign: foreignSeconds([...parked, ...cluster.pids]),
     parked: cpuSeconds(parked),
@@ -78,7 +80,9 @@ export async function measureRound(
     cpuUseOf(cpus, cluster, load),
     diskUseOf(cluster, load),
   ]);
-  return { cpu: { ...use, ...readBackground() }, ...disk, ...deliveryOf(groups, load) };
+  const cpu = { ...use, ...readBackground() };
+  const eventLoopDelayMs = await readEventLoops();
+  return { cpu, ...disk, ...(eventLoopDelayMs === undefined ? {} : { eventLoopDelayMs }), ...deliveryOf(groups, load) };
 }
 
 export const percent = (share: number): string => `${Math.round(100 * share)} %`;
@@ -89,7 +93,7 @@ function describeDisk({ writes, bytes, wals }: DiskUse, recordRate: number): str
 }
 
 export function describeRound(round: Round): string {
-  const { purpose, latency, cpu, disk } = round;
+  const { purpose, latency, cpu, disk, eventLoopDelayMs } = round;
   const shares = ["broker", "client", "steal", "foreign", "parked", "jit"] as const;
   const shown = shares.filter((name) => name !== "jit" || productOf(round.system) === "kafka");
   const offered = purpose === "overload" ? purpose : `${purpose} at ${digits(round.rate)}/s`;
@@ -97,6 +101,7 @@ export function describeRound(round: Round): string {
     `${describeSubject(round)}, ${offered}: delivered ${digits(round.deliveredRate)}/s`,
     ...(latency === null ? [] : [`p50 ${digits(latency.p50Ms)} ms, p99 ${digits(latency.p99Ms)} ms`]),
     `CPU: ${shown.map((name) => `${name} ${percent(cpu[name])}`).join(", ")}`,
+    ...(eventLoopDelayMs === undefined ? [] : [`event loop delay ${digits(eventLoopDelayMs)} ms`]),
     ...(disk === undefined ? [] : [describeDisk(disk, round.deliveredRate)]),
     ...(round.isTooSlow === true ? ["p99 too high"] : []),
     ...(round.isSustained || purpose === "overload" ? [] : ["backlog grows"]),

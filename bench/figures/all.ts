@@ -29,7 +29,7 @@ const ofTidemark =
   };
 
 /** A stage of `make bench-aims`, with the rounds and systems of the context. */
-function stage(name: string, group: Row["group"]): Part {
+function stage(name: string): Part {
   const found = [...STAGES, ...AIM_STAGES].find((candidate) => candidate.name === name);
   if (found === undefined) throw new Error(`there is no stage ${name}`);
   const measure = async (context: Context, pairs: readonly Pair[]): Promise<Row[]> => {
@@ -39,38 +39,35 @@ function stage(name: string, group: Row["group"]): Part {
       note(measured.get(id)!, system.name, value);
     };
     await found.run({ ...context, record }, pairs);
-    return Array.from(measured, ([id, figures]) => row(figures, { ...FIGURES[id], group, figure: FIGURES[id].name }));
+    return Array.from(measured, ([id, figures]) => row(figures, FIGURES[id]));
   };
   return found.hasOwnClusters ? (context) => measure(context, []) : onNewClusters(measure);
 }
 
-const cold = stage("cold", "Failover, startup and memory");
-const packaged = stage("packaged", "Failover, startup and memory");
-const singleAndReads = stage("single-and-reads", "Single records and reads");
+const cold = stage("cold");
+const packaged = stage("packaged");
+const singleAndReads = stage("single-and-reads");
 
 /** A part that several names share is measured once. */
 export const PARTS: Readonly<Record<string, readonly Part[]>> = {
   start: [cold, packaged],
-  failover: [cold, stage("pause", "Failover, startup and memory")],
+  failover: [cold, stage("pause")],
   idle: [packaged],
   load: [
-    ...["java", "small", "lz4"].map((name) => stage(name, "Produce")),
+    ...["java", "small", "lz4"].map(stage),
     onNewClusters(async (context, pairs) => [await unbatchedRow(context, pairs)]),
   ],
-  tls: [stage("tls", "Produce")],
-  floor: [ofTidemark(stage("floor", "Produce"))],
+  tls: [stage("tls")],
+  floor: [ofTidemark(stage("floor"))],
   cores: [ofTidemark(onNewClusters(coreFigures))],
   partitions: [onNewClusters(partitionFigures)],
   latency: [singleAndReads],
-  "end-to-end": [stage("latency", "Latency")],
-  tail: [stage("tail", "Single records and reads")],
-  backlog: [stage("backlog", "Single records and reads")],
+  "end-to-end": [stage("latency")],
+  tail: [stage("tail")],
+  backlog: [stage("backlog")],
   "catch-up": [singleAndReads],
-  compaction: [stage("compaction", "Compaction")],
-  hosting: [
-    ofTidemark(stage("restart", "Many partitions")),
-    ofTidemark(({ systems }) => manyPartitionRows(systems[0]!)),
-  ],
+  compaction: [stage("compaction")],
+  hosting: [ofTidemark(stage("restart")), ofTidemark(({ systems }) => manyPartitionRows(systems[0]!))],
   connections: [packaged, async (context) => [await idleTlsConnectionsRow(context)]],
   limits: [ofTidemark(limitRows)],
   "control-plane": [(context) => controlPlaneRows(context, ["idle"])],

@@ -1,17 +1,14 @@
 import { writeFileSync } from "node:fs";
-import path from "node:path";
 import { parseArgs } from "node:util";
-import { root } from "../../test/harness/root.ts";
 import { javaClient, nodeClient } from "../workloads/client.ts";
-import { describeSetup } from "../report/document.ts";
+import { runBenchmark } from "../report/program.ts";
+import { CACHE, describeKafka, describeRun } from "../report/run.ts";
 import { PARTS } from "./all.ts";
 import { type Context, type Extent, messagesOf, say } from "./context.ts";
 import { kafkaJars } from "../../test/harness/systems/jars.ts";
 import { kafkaSystem } from "../../test/harness/systems/kafka-system.ts";
-import { describeMachine } from "../../test/harness/measurement/machine.ts";
 import { holdMemory } from "../measurement/memory.ts";
 import { type Row, tableOf, warmUpTableOf } from "../report/report.ts";
-import { killStartedAtExit } from "../../test/harness/systems/system.ts";
 import { packagedTidemark } from "../../test/harness/systems/tidemark-system.ts";
 import { FULL_WARM_UP, type WarmUp } from "../measurement/warm-up.ts";
 
@@ -112,11 +109,12 @@ async function main(): Promise<number> {
     extent,
     onWarmUp: (warmUp) => void warmUps.push(warmUp),
   };
-  say(`${describeMachine()}; client: ${context.client.name}`);
+  const { setup } = describeRun(jars.ok ? [describeKafka()] : []);
+  say(`${setup}; client: ${context.client.name}`);
   // Pinning touches nearly all free memory, which a quick run should leave to other programs.
-  const held = values.quick ? undefined : await holdMemory(path.join(root, ".cache", "bench"));
+  const held = values.quick ? undefined : await holdMemory(CACHE);
   if (held !== undefined) say(held.says);
-  const origin = values.quick ? "This quick run tests the benchmark. Its figures are not results." : describeSetup();
+  const origin = values.quick ? "This quick run tests the benchmark. Its figures are not results." : setup;
   const rows: Row[] = [];
   const report = (): string => `${origin}\n\n${tableOf(rows)}\n\n${warmUpTableOf(warmUps)}\n`;
   const failed = await measure(context, wanted, (measured) => {
@@ -128,10 +126,4 @@ async function main(): Promise<number> {
   return failed.length === 0 ? 0 : 1;
 }
 
-killStartedAtExit();
-try {
-  process.exitCode = await main();
-} catch (error) {
-  for (const message of messagesOf(error)) console.error(`bench: ${message}`);
-  process.exitCode = 1;
-}
+await runBenchmark(main);

@@ -3,6 +3,7 @@ import { globSync } from "node:fs";
 import { cpuSeconds, nowMs, sleep } from "../../test/harness/measurement/machine.ts";
 import { run } from "../../test/harness/systems/jars.ts";
 import { makeTopic, type RunningBroker } from "../../test/harness/systems/system.ts";
+import { alternateTimes } from "../measurement/rounds.ts";
 import { fill, readAll } from "../workloads/backlog.ts";
 import { type Context, folderOf, type OnRound, type Pair, say } from "./context.ts";
 import { deletingAfterAll } from "./topics.ts";
@@ -37,16 +38,16 @@ async function fillAll(context: Context, pair: Pair): Promise<void> {
 }
 
 async function readEach(context: Context, pairs: readonly Pair[], kind: Kind, seen: OnRound): Promise<void> {
-  for (const topic of topicsOf(kind, context)) {
-    for (const pair of pairs) {
-      const leader = pair.running.brokers[0] as RunningBroker;
-      if (kind === "evicted") await evict(pair, topic);
-      const before = cpuSeconds([leader.pid]);
-      const megabytes = (await readAll(leader, topic)) / 1e6 / (cpuSeconds([leader.pid]) - before);
-      say(`${pair.system.name}: read ${Math.round(megabytes)} MB of an old backlog ${KINDS[kind]} per CPU-second`);
-      seen(pair, megabytes);
-    }
-  }
+  const unread = new Map(pairs.map((pair) => [pair, topicsOf(kind, context)]));
+  await alternateTimes(context.extent.runs, pairs, async (pair) => {
+    const topic = unread.get(pair)!.shift()!;
+    const leader = pair.running.brokers[0] as RunningBroker;
+    if (kind === "evicted") await evict(pair, topic);
+    const before = cpuSeconds([leader.pid]);
+    const megabytes = (await readAll(leader, topic)) / 1e6 / (cpuSeconds([leader.pid]) - before);
+    say(`${pair.system.name}: read ${Math.round(megabytes)} MB of an old backlog ${KINDS[kind]} per CPU-second`);
+    seen(pair, megabytes);
+  });
 }
 
 /**

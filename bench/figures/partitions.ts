@@ -1,8 +1,9 @@
+import { alternateTimes } from "../measurement/rounds.ts";
 import { digits, type Row } from "../report/report.ts";
 import { summarise } from "../../test/harness/measurement/statistics.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
 import { measureLoadOf } from "./throughput.ts";
-import { alternate, warmUp } from "./turns.ts";
+import { warmUp } from "./turns.ts";
 
 /** The default `log.unsynced.max.age.ms`. A shorter round might miss the background sync of the logs. */
 const WINDOW_MS = 30_000;
@@ -18,7 +19,7 @@ export async function partitionFigures(context: Context, pairs: readonly Pair[])
     );
   }
   // Each round has both counts, so that a change in the machine's speed affects them alike.
-  await alternate(context, pairs, async (pair) => {
+  await alternateTimes(context.extent.runs, pairs, async (pair) => {
     for (const [partitions, figures] of counts) {
       const megabytes = await measureLoadOf(context, pair, { partitions, warmUpMs, windowMs: WINDOW_MS });
       say(`${pair.system.name}, ${partitions} partitions: ${digits(megabytes)} MB per broker CPU-second`);

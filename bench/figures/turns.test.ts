@@ -17,7 +17,7 @@ async function published(tidemark: number[], kafka: number[]) {
     seen: ({ system }, figure) => note(figures, system.name, figure),
   });
   log.mockRestore();
-  return Object.values(figures).flat();
+  return [figures.Tidemark, figures["Apache Kafka"]].flat();
 }
 
 test("rounds within 15 % of the last warm-up rounds are not repeated", async () => {
@@ -29,7 +29,6 @@ test("a disturbed attempt is replaced by an undisturbed one, whichever system wa
   expect(await published([169, 201], [100, 99])).toEqual([201, 99]);
 });
 
-test("of two disturbed attempts, the one with the lower ratio is published", async () => {
-  expect(await published([200, 201], [80, 70])).toEqual([200, 80]);
-  expect(await published([200, 201], [70, 80])).toEqual([201, 80]);
+test("the third attempt is the last one", async () => {
+  expect(await published([200, 201, 202, 203], [80, 70, 60, 100])).toEqual([202, 60]);
 });

@@ -1,5 +1,6 @@
 import type { WindowTimes } from "../workloads/load.ts";
-import { type Disturbance, isDisturbed, lastWarmUpRounds, publishedAttempt } from "../measurement/disturbance.ts";
+import { isDisturbed, lastWarmUpRounds } from "../measurement/disturbance.ts";
+import { alternateTimes, ATTEMPTS, untilUndisturbed } from "../measurement/rounds.ts";
 import { nowMs } from "../../test/harness/measurement/machine.ts";
 import { digits } from "../report/report.ts";
 import type { Running } from "../../test/harness/systems/system.ts";
@@ -71,20 +72,6 @@ export async function warmUp(
   return last;
 }
 
-/** Calls `measure` once per round and system, alternating between the systems. */
-export async function alternate(
-  context: Context,
-  pairs: readonly Pair[],
-  measure: (pair: Pair) => Promise<void>,
-): Promise<void> {
-  for (let run = 0; run < context.extent.runs; run++) {
-    for (const pair of pairs) {
-      context.signal?.throwIfAborted();
-      await measure(pair);
-    }
-  }
-}
-
 interface Attempt<W> {
   readonly figures: Figures;
   readonly windows: [Pair, W][];
@@ -93,7 +80,8 @@ interface Attempt<W> {
 async function measureAttempt<W>(context: Context, pairs: readonly Pair[], turn: Turn<W>): Promise<Attempt<W>> {
   const { clientWarmUpMs: warmUpMs, windowMs } = context.extent;
   const attempt: Attempt<W> = { figures: {}, windows: [] };
-  await alternate(context, pairs, async (pair) => {
+  await alternateTimes(context.extent.runs, pairs, async (pair) => {
+    context.signal?.throwIfAborted();
     const window = await turn.measure(pair, { warmUpMs, windowMs });
     say(turn.describe(pair, window));
     note(attempt.figures, pair.system.name, turn.figureOf(window));
@@ -102,20 +90,24 @@ async function measureAttempt<W>(context: Context, pairs: readonly Pair[], turn:
   return attempt;
 }
 
-/** Warms up all systems on a workload, then measures them alternately. A disturbed measurement is repeated once. */
+/** Warms up all systems on a workload, then measures them alternately. A disturbed measurement is repeated. */
 export async function warmTurns<W>(context: Context, pairs: readonly Pair[], turn: Turn<W>): Promise<void> {
   const { workload } = turn;
   // Warm-up rounds include the start of their client.
   const warm = await warmUp(context, pairs, workload, async (pair, windowMs) =>
     turn.figureOf(await turn.measure(pair, { warmUpMs: 0, windowMs })),
   );
-  let attempt = await measureAttempt(context, pairs, turn);
-  if (isDisturbed(attempt.figures, warm)) {
-    say(`${workload} is disturbed: a system is slower than in its warm-up, so the rounds are repeated`);
-    const repeated = await measureAttempt(context, pairs, turn);
-    const disturbance: Disturbance = { workload, warmUp: warm, attempts: [attempt.figures, repeated.figures] };
-    context.onDisturbance?.(disturbance);
-    if (publishedAttempt(disturbance) === 1) attempt = repeated;
-  }
+  const discarded: Figures[] = [];
+  const attempt = await untilUndisturbed({
+    attempts: ATTEMPTS,
+    measure: () => measureAttempt(context, pairs, turn),
+    isDisturbed: ({ figures }) => isDisturbed(figures, warm),
+    discard({ figures }) {
+      say(`${workload} is disturbed: a system is slower than in its warm-up, so the rounds are repeated`);
+      discarded.push(figures);
+    },
+  });
+  if (discarded.length > 0)
+    context.onDisturbance?.({ workload, warmUp: warm, attempts: [...discarded, attempt.figures] });
   for (const [pair, window] of attempt.windows) turn.seen(pair, window);
 }

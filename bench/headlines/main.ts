@@ -1,20 +1,19 @@
-import { mkdirSync, renameSync, writeFileSync } from "node:fs";
-import path from "node:path";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { root } from "../../test/harness/root.ts";
 import { javaClient } from "../workloads/client.ts";
-import { describeSetup, today } from "../report/document.ts";
-import { messagesOf, say } from "../figures/context.ts";
+import { runBenchmark } from "../report/program.ts";
+import { CACHE, describeKafka, describeRun, newResultFile, requireResumable, saveResult } from "../report/run.ts";
+import { say } from "../figures/context.ts";
 import { requiredJars, run } from "../../test/harness/systems/jars.ts";
 import { kafkaSystem } from "../../test/harness/systems/kafka-system.ts";
 import { librdkafkaBinding } from "../workloads/librdkafka-load.ts";
 import { requireDiskSpace } from "../measurement/disk-space.ts";
 import { nowMs } from "../../test/harness/measurement/machine.ts";
 import { holdMemory } from "../measurement/memory.ts";
-import { killStartedAtExit } from "../../test/harness/systems/system.ts";
 import { packagedTidemark } from "../../test/harness/systems/tidemark-system.ts";
 import { AIM_STAGES } from "./aim-stages.ts";
-import { jsonOf, publish, readResult } from "./publish.ts";
+import { publish, readHeadlines } from "./publish.ts";
 import { reportOf } from "./render.ts";
 import { noMeasurements, type Result } from "./result.ts";
 import { FIRST_WARM_UP_MS, HeadlineRun } from "./run.ts";
@@ -36,9 +35,8 @@ Measure the headline figures of Tidemark and Apache Kafka, in about three hours.
   --minutes N      omit the stages that do not fit into N minutes
   --resume FILE    run only the stages that the JSON file of an earlier run lacks, on the same machine
   --publish FILE   measure nothing; write the figures of a run's JSON file to docs/ and README.md
-Every stage is saved to .cache/bench/headlines-*.json. A complete run without failures is published.`;
-
-const cache = path.join(root, ".cache", "bench");
+Every stage is saved to .cache/bench/headlines-*.json. A complete run without failures is published.
+A stage that stays disturbed or does not settle is left for --resume.`;
 
 type Mode = Required<Pick<Result, "isSmokeTest" | "hasAims" | "omitsHeadlines" | "isShort">>;
 
@@ -55,28 +53,18 @@ function publishToDocs(result: Result): void {
   say("written: README.md, docs/reference/benchmarks.md and its result files; run make format before you commit them");
 }
 
-/** Writes `base`.json atomically, and the table beside it. */
-function save(result: Result, base: string): void {
-  writeFileSync(`${base}.part`, jsonOf(result));
-  renameSync(`${base}.part`, `${base}.json`);
-  writeFileSync(`${base}.md`, reportOf(result));
-}
-
 function commandOf({ hasAims, omitsHeadlines, isShort }: Mode): string {
   if (hasAims) return `make bench-aims${omitsHeadlines ? " ARGS=--further" : ""}`;
   return `make bench-headlines${isShort ? " ARGS=--short" : ""}`;
 }
 
 async function newResult(mode: Mode, memory: string): Promise<Required<Result>> {
-  const git = await run("git", ["describe", "--always", "--dirty", "--exclude=*"]);
   const java = /version "([^"]+)"/.exec((await run("java", ["-version"])).output)?.[1];
   return {
     ...mode,
     omittedStages: [],
     command: commandOf(mode),
-    date: today(),
-    commit: git.status === 0 ? git.output.trim() : "unknown",
-    setup: `${describeSetup()} on Java ${java}, librdkafka of ${librdkafkaBinding()}`,
+    ...describeRun([`${describeKafka()} on Java ${java}`, `librdkafka of ${librdkafkaBinding()}`]),
     memory,
     seconds: 0,
     ...noMeasurements(),
@@ -88,11 +76,8 @@ async function newResult(mode: Mode, memory: string): Promise<Required<Result>> 
 
 /** `result` with the stages that the run of `file` has completed. */
 function resumed(result: Required<Result>, file: string): Required<Result> {
-  const earlier = readResult(file);
-  for (const key of ["setup", "commit", "isSmokeTest", "isShort", "memory"] as const) {
-    if (earlier[key] === result[key]) continue;
-    throw new Error(`cannot resume ${file}: its ${key} is ${earlier[key]}, not ${result[key]}`);
-  }
+  const earlier = readHeadlines(file);
+  requireResumable({ earlier, current: result }, ["isSmokeTest", "isShort", "memory"]);
   const { hasAims, omitsHeadlines, command } = result;
   return { ...result, ...earlier, hasAims, omitsHeadlines, command, failures: [] };
 }
@@ -108,22 +93,22 @@ async function measure(mode: Mode, { names, minutes, resumedFile }: Selection): 
   const usual = stagesOf(mode);
   const added = [...STAGES, ...AIM_STAGES].filter(({ name }) => names.includes(name) && !namesOf(usual).includes(name));
   const stages = [...usual, ...added];
-  mkdirSync(cache, { recursive: true });
-  if (!isSmokeTest) requireDiskSpace(cache);
+  mkdirSync(CACHE, { recursive: true });
+  if (!isSmokeTest) requireDiskSpace(CACHE);
   const jars = await requiredJars();
   // Pinning touches nearly all free memory, which a smoke test should leave to other programs.
-  const held = isSmokeTest ? undefined : await holdMemory(cache);
+  const held = isSmokeTest ? undefined : await holdMemory(CACHE);
   const empty = await newResult(mode, held?.says ?? "not pinned");
   const result = resumedFile === undefined ? empty : resumed(empty, resumedFile);
-  const stamp = new Date().toISOString().slice(0, 19).replaceAll(":", "");
-  const base = path.join(cache, `headlines-${isSmokeTest ? "SMOKE-TEST-" : ""}${stamp}`);
-  say(`${result.setup}; ${result.memory}; saving to ${base}.json`);
+  const file = newResultFile(isSmokeTest ? "headlines-SMOKE-TEST" : "headlines");
+  say(`${result.setup}; ${result.memory}; saving to ${file}`);
   const earlierSeconds = result.seconds;
   const lacking = (): Stage[] => stages.filter(({ name }) => !result.stages.includes(name));
   const saveNow = (): void => {
     result.omittedStages = namesOf(lacking());
     result.seconds = earlierSeconds + Math.round(nowMs() / 1000);
-    save(result, base);
+    saveResult(file, result);
+    writeFileSync(file.replace(/json$/, "md"), reportOf(result));
   };
   // A callback of a failed stage must not end the run. The failure is noted, so the run is not published.
   process.on("uncaughtException", (error) => {
@@ -137,12 +122,12 @@ async function measure(mode: Mode, { names, minutes, resumedFile }: Selection): 
   saveNow();
   console.log(`\n${reportOf(result)}`);
   if (result.failures.length > 0) {
-    console.error(`bench: failed: ${result.failures.map(({ stage }) => stage).join(", ")}; see ${base}.json`);
+    console.error(`bench: failed: ${result.failures.map(({ stage }) => stage).join(", ")}; see ${file}`);
     return 1;
   }
   if (isSmokeTest) return 0;
   if (lacking().length === 0) publishToDocs(result);
-  else say(`the run lacks stages; complete it with --resume ${base}.json, or publish it with --publish ${base}.json`);
+  else say(`the run lacks stages; complete it with --resume ${file}, or publish it with --publish ${file}`);
   return 0;
 }
 
@@ -173,16 +158,8 @@ async function main(): Promise<number> {
     return values.help ? 0 : 1;
   }
   if (values.publish === undefined) return await measure(mode, { names, minutes, resumedFile: values.resume });
-  publishToDocs(readResult(values.publish));
+  publishToDocs(readHeadlines(values.publish));
   return 0;
 }
 
-killStartedAtExit();
-try {
-  process.exitCode = await main();
-} catch (error) {
-  for (const message of messagesOf(error)) console.error(`bench: ${message}`);
-  process.exitCode = 1;
-}
-// A failed stage may have left timers and sockets behind.
-process.exit();
+await runBenchmark(main);

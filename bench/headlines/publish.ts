@@ -1,38 +1,36 @@
-import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { type Published, withFigures, withReadmeFigures } from "./render.ts";
+import { defectOf } from "../measurement/disturbance.ts";
+import { resultFileOf, writeRegions } from "../report/document.ts";
+import { readResult, saveResult } from "../report/run.ts";
+import { pairsOf } from "./lines.ts";
+import { type Published, regionsOf } from "./render.ts";
 import type { Result } from "./result.ts";
 
-const DIRECTORY = "docs/reference";
-
-export const jsonOf = (result: Result): string => `${JSON.stringify(result, null, 2)}\n`;
-
-export function readResult(file: string): Result {
-  const result = JSON.parse(readFileSync(file, "utf8")) as Result;
-  if (typeof result.isSmokeTest !== "boolean") throw new Error(`${file} is not the result of a run`);
-  return result;
-}
-
-const fileOf = (checkout: string, table: keyof Published): string =>
-  path.join(checkout, DIRECTORY, `benchmarks-${table}.json`);
+export const readHeadlines = (file: string): Result => readResult<Result>(file, "isSmokeTest");
 
 export function readPublished(checkout: string): Published {
-  return { headlines: readResult(fileOf(checkout, "headlines")), further: readResult(fileOf(checkout, "further")) };
+  const read = (name: keyof Published): Result => readHeadlines(path.join(checkout, resultFileOf(name)));
+  return { headlines: read("headlines"), further: read("further") };
 }
 
-/** The text of each file that shows the figures of `runs`, by its path. */
-export function pagesOf(checkout: string, runs: Published): Map<string, string> {
-  const [page, readme] = [path.join(checkout, DIRECTORY, "benchmarks.md"), path.join(checkout, "README.md")];
-  return new Map([
-    [page, withFigures(readFileSync(page, "utf8"), runs)],
-    [readme, withReadmeFigures(readFileSync(readme, "utf8"), runs.headlines)],
-  ]);
-}
-
-/** Replaces the tables that `result` has measured, and keeps the others. @throws Error for a smoke test */
-export function publish(result: Result, checkout: string): void {
+function requirePublishable(result: Result): void {
   if (result.isSmokeTest) throw new Error("the result of a smoke test cannot be published");
-  if (result.omitsHeadlines !== true) writeFileSync(fileOf(checkout, "headlines"), jsonOf(result));
-  if (result.hasAims === true) writeFileSync(fileOf(checkout, "further"), jsonOf(result));
-  for (const [file, text] of pagesOf(checkout, readPublished(checkout))) writeFileSync(file, text);
+  const [failure] = result.failures;
+  if (failure !== undefined) throw new Error(`cannot publish: stage ${failure.stage} failed; repeat it with --resume`);
+  const [defect] = pairsOf(result).flatMap((pair) => defectOf(pair) ?? []);
+  if (defect !== undefined) throw new Error(`cannot publish ${defect}; start a new run`);
+}
+
+/**
+ * Replaces the result files that `result` has measured, and keeps the other one.
+ * @throws Error for a smoke test, a failed stage, or a workload that was disturbed or not settled
+ */
+export function publish(result: Result, checkout: string): void {
+  requirePublishable(result);
+  const replaced = [
+    ...(result.omitsHeadlines === true ? [] : ["headlines"]),
+    ...(result.hasAims === true ? ["further"] : []),
+  ];
+  for (const name of replaced) saveResult(path.join(checkout, resultFileOf(name)), result);
+  writeRegions(checkout, regionsOf(readPublished(checkout)), replaced);
 }

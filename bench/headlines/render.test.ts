@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
-import { type Published, reportOf, withFigures, withReadmeFigures } from "./render.ts";
+import { BENCHMARKS_PAGE, README } from "../report/document.ts";
+import { regionsOf, reportOf } from "./render.ts";
 import { noMeasurements, type Result } from "./result.ts";
 
 const result: Result = {
@@ -20,23 +21,20 @@ const result: Result = {
   warmUps: [{ workload: "latency", system: "Apache Kafka", rounds: [1, 2, 3], seconds: 95, isSettled: false }],
   failures: [{ stage: "backlog", error: "a fetch failed" }],
 };
-const runsOf = (run: Result): Published => ({ headlines: run, further: run });
-const regions = ["run", "headlines", "further", "figures"];
-const page = regions.map((name) => `text\n<!-- ${name} -->\nold\n\n<!-- /${name} -->\n`).join("");
-const pageOf = (changes: Partial<Result> = {}): string => withFigures(page, runsOf({ ...result, ...changes }));
+function textOf(page: string, changes: Partial<Result>): string {
+  const run = { ...result, ...changes };
+  return Object.values(regionsOf({ headlines: run, further: run })[page]!).join("\n");
+}
+const pageOf = (changes: Partial<Result> = {}): string => textOf(BENCHMARKS_PAGE, changes);
 
 test("the table names the better system, for losses too", () => {
   expect(pageOf()).toContain("| 200 MB (190 … 210) | 100 MB | Tidemark, 2.0 × |");
   expect(pageOf()).toContain("| 8.00 s | 2.00 s | Kafka, 4.0 × |");
 });
 
-test("the table discloses an unsettled warm-up and overlapping ranges, in a column of their own", () => {
-  expect(pageOf()).toContain("| Tidemark, 1.2 × | ranges overlap; Apache Kafka not settled |");
-});
-
-test("the caveat says so if both systems are not settled", () => {
-  const warmUps = [...result.warmUps, { ...result.warmUps[0]!, system: "Tidemark" as const }];
-  expect(pageOf({ warmUps })).toContain("; both systems not settled |");
+test("only a table with an unsettled warm-up has a column of caveats", () => {
+  expect(pageOf()).toContain("| neither | Apache Kafka not settled |");
+  expect(pageOf({ warmUps: [] })).not.toContain("caveats");
 });
 
 test("of several pairs of clusters, the one with the lowest ratio is published, and the caption counts them", () => {
@@ -51,25 +49,9 @@ test("of several pairs of clusters, the one with the lowest ratio is published, 
   expect(pageOf()).toContain("one pair of clusters");
 });
 
-test("a figure is marked as disturbed only if its repetition was disturbed too", () => {
-  const repeatedWith = (figure: number) => {
-    const attempts = [{ Tidemark: [50] }, { Tidemark: [figure] }] as const;
-    return pageOf({ disturbances: [{ workload: "latency", warmUp: { Tidemark: [100] }, attempts }] });
-  };
-  expect(repeatedWith(60)).toContain("not settled; disturbed |");
-  expect(repeatedWith(90)).not.toContain("disturbed");
-});
-
-test("the caption names failed and omitted stages", () => {
-  expect(pageOf()).toContain("The stage `backlog` failed");
+test("the report names failed stages, and the page omitted ones", () => {
+  expect(reportOf(result)).toContain("The stage `backlog` failed");
   expect(pageOf({ omittedStages: ["java"] })).toContain("Stages without figures: `java`.");
-});
-
-test("publishing replaces only the generated regions, and can be repeated", () => {
-  const published = withReadmeFigures(pageOf(), result);
-  expect(published).not.toMatch(/^old$/m);
-  expect(published.match(/^text$/gm)).toHaveLength(regions.length);
-  expect(withFigures(published, runsOf(result))).toBe(published);
 });
 
 test("the README names the versions, and marks the wins of both systems", () => {
@@ -78,7 +60,7 @@ test("the README names the versions, and marks the wins of both systems", () => 
     failoverKill: { Tidemark: [200], "Apache Kafka": [900] },
     startup: { Tidemark: [800], "Apache Kafka": [400] },
   };
-  expect(withReadmeFigures(page, { ...result, figures }).match(/^\| .*/gm)).toEqual([
+  expect(textOf(README, { figures }).match(/^\| .*/gm)).toEqual([
     "| on 2 × CPU | Tidemark 1.0.0 | Apache Kafka 4.4.0 |",
     "| failover after `kill -9` of a leader | **200 ms** | 900 ms |",
     "| startup, until the first acknowledgement | 800 ms | **400 ms** |",

@@ -1,59 +1,20 @@
 /* The Markdown of the benchmarks page, the README and the console. */
-import { withRegion } from "../report/document.ts";
-import { cell, digits, markdownOf, warmUpTableOf } from "../report/report.ts";
-import { type Line, linesOf, pairsOf } from "./lines.ts";
+import { BENCHMARKS_PAGE, README, type Regions, resultFileOf } from "../report/document.ts";
+import { digits, markdownOf, type Row, tableOf, warmUpTableOf, winnerOf } from "../report/report.ts";
+import { originOf, systemsOf } from "../report/run.ts";
+import { linesOf, pairsOf } from "./lines.ts";
 import { FIGURES, type FigureId, HEADLINES, type Result } from "./result.ts";
 
 /** The run of each result file. One run can fill both. */
 export type Published = Readonly<Record<"headlines" | "further", Result>>;
 
-const idsOf = (figures: object): FigureId[] => Object.keys(figures) as FigureId[];
-
-function betterOf(advantage: number): string {
-  const factor = Math.max(advantage, 1 / advantage);
-  return `${advantage > 1 ? "Tidemark" : "Kafka"}, ${factor.toFixed(factor < 10 ? 1 : 0)} ×`;
-}
-
-const withRegions = (page: string, regions: Record<string, string>): string =>
-  Object.entries(regions).reduce((changed, [name, text]) => withRegion(changed, { name, text }), page);
-
-/** A table that names the better system for each figure. */
-function comparisonOf(lines: readonly Line[]): string {
-  const rows = lines.map(({ figure, unit, tidemark, kafka, advantage, caveats }) => {
-    const better = advantage === undefined ? "–" : betterOf(advantage);
-    return [figure, cell(tidemark, unit), cell(kafka, unit), better, caveats || "–"];
-  });
-  return markdownOf(["figure", "Tidemark", "Apache Kafka", "better", "caveats"], rows);
-}
-
-function pairCountOf(run: Result): string[] {
-  const count = pairsOf(run).filter(({ figures }) => "produceLibrdkafka" in figures).length;
-  if (count === 0) return [];
-  return [`Batched produce: ${count === 1 ? "one pair" : `Tidemark's worst of ${count} pairs`} of clusters.`];
-}
-
-function shortcomingsOf({ memory, failures, omittedStages = [] }: Result): string[] {
-  return [
-    ...(memory.includes("not pinned") ? ["Free memory is not pinned."] : []),
-    ...(omittedStages.length === 0 ? [] : [`Stages without figures: \`${omittedStages.join("`, `")}\`.`]),
-    ...failures.map(({ stage }) => `**The stage \`${stage}\` failed.**`),
-  ];
-}
-
-function captionOf(run: Result, file: keyof Published): string {
-  const origin = `\`${run.command}\` on ${run.date} ([every round](benchmarks-${file}.json)): ${run.setup}.`;
-  return [origin, ...pairCountOf(run), ...shortcomingsOf(run)].join(" ");
-}
-
-/** docs/reference/benchmarks.md with the figures of the runs. */
-export function withFigures(page: string, { headlines, further }: Published): string {
-  const furtherIds = idsOf(FIGURES).filter((id) => !(id in HEADLINES));
-  return withRegions(page, {
-    run: captionOf(headlines, "headlines"),
-    headlines: comparisonOf(linesOf(headlines, idsOf(HEADLINES))),
-    further: `${captionOf(further, "further")}\n\n${comparisonOf(linesOf(further, furtherIds))}`,
-  });
-}
+/** The page's table for each subject, by the name of its region. */
+const SUBJECTS: Readonly<Record<string, readonly Row["group"][]>> = {
+  traffic: ["Produce", "Consume"],
+  backlogs: ["Backlogs and compaction"],
+  failover: ["Failover and startup"],
+  memory: ["Memory"],
+};
 
 /** The README's figures with their names, in its order. */
 const README_NAMES: Partial<Record<FigureId, string>> = {
@@ -62,17 +23,59 @@ const README_NAMES: Partial<Record<FigureId, string>> = {
   startup: "startup, until the first acknowledgement",
 };
 
-/** README.md with the figures of one run. */
-export function withReadmeFigures(readme: string, run: Result): string {
-  const rows = linesOf(run, idsOf(README_NAMES)).map(({ id, tidemark, kafka, unit, overlaps, advantage = 1 }) => {
-    const medianOf = (summary: Line["kafka"], isBetter: boolean): string => {
-      const text = summary === undefined ? "–" : `${digits(summary.median)} ${unit}`;
-      return isBetter && !overlaps ? `**${text}**` : text;
+const idsOf = (figures: object): FigureId[] => Object.keys(figures) as FigureId[];
+
+function pairCountOf(run: Result): string[] {
+  const count = pairsOf(run).filter(({ figures }) => "produceLibrdkafka" in figures).length;
+  if (count === 0) return [];
+  return [`Batched produce: ${count === 1 ? "one pair" : `Tidemark's worst of ${count} pairs`} of clusters.`];
+}
+
+function shortcomingsOf({ memory, omittedStages = [] }: Result): string[] {
+  return [
+    ...(memory.includes("not pinned") ? ["Free memory is not pinned."] : []),
+    ...(omittedStages.length === 0 ? [] : [`Stages without figures: \`${omittedStages.join("`, `")}\`.`]),
+  ];
+}
+
+function captionOf(run: Result, name: keyof Published): string {
+  const origin = originOf(run, { command: run.command, file: resultFileOf(name) });
+  return [origin, ...pairCountOf(run), ...shortcomingsOf(run)].join(" ");
+}
+
+/** A subject's table, and the versions that it was measured with. */
+function subjectOf({ headlines, further }: Published, groups: readonly Row["group"][]): string {
+  const ids = idsOf(FIGURES).filter((id) => groups.includes(FIGURES[id].group));
+  const runOf = (id: FigureId): Result => (id in HEADLINES ? headlines : further);
+  const lines = ids.flatMap((id) => linesOf(runOf(id), [id]));
+  if (lines.length === 0) return "The published [runs](#runs) have no such figures.";
+  const versions = new Set(lines.map(({ id }) => systemsOf(runOf(id))[0]));
+  // Only older versions have published figures with caveats.
+  const hasCaveats = lines.some(({ caveats = [] }) => caveats.length > 0);
+  const legend = hasCaveats
+    ? " The method explains the [caveats](../../bench/README.md#warm-up-and-disturbances)."
+    : "";
+  return `${tableOf(lines)}\n\nMeasured with ${[...versions].join(" and ")} ([runs](#runs)).${legend}`;
+}
+
+function readmeTableOf(run: Result): string {
+  const rows = linesOf(run, idsOf(README_NAMES)).map((line) => {
+    const medianOf = (summary: Row["kafka"], system: "Tidemark" | "Kafka"): string => {
+      const text = summary === undefined ? "–" : `${digits(summary.median)} ${line.unit}`;
+      return winnerOf(line) === system ? `**${text}**` : text;
     };
-    return [README_NAMES[id]!, medianOf(tidemark, advantage > 1), medianOf(kafka, advantage < 1)];
+    return [README_NAMES[line.id]!, medianOf(line.tidemark, "Tidemark"), medianOf(line.kafka, "Kafka")];
   });
-  const head = [`on ${run.setup.split(",")[0]}`, ...run.setup.match(/(Tidemark|Apache Kafka) [^ ,]+/g)!];
-  return withRegions(readme, { figures: markdownOf(head, rows) });
+  return markdownOf([`on ${run.setup.split(",")[0]}`, ...systemsOf(run)], rows);
+}
+
+export function regionsOf(runs: Published): Regions {
+  const tables = Object.entries(SUBJECTS).map(([name, groups]) => [name, subjectOf(runs, groups)] as const);
+  const captions = (["headlines", "further"] as const).map((name) => `- ${captionOf(runs[name], name)}`);
+  return {
+    [BENCHMARKS_PAGE]: { ...Object.fromEntries(tables), runs: captions.join("\n") },
+    [README]: { figures: readmeTableOf(runs.headlines) },
+  };
 }
 
 /** Everything that a run has measured, for the console. */
@@ -81,7 +84,7 @@ export function reportOf(result: Result): string {
   const origin = isSmokeTest
     ? "**SMOKE TEST, NOT A RESULT: the rounds were too short, and nothing was warmed up.**"
     : `Medians (minimum … maximum), measured on ${date} at commit ${commit}: ${setup}.`;
-  const comparison = comparisonOf(linesOf(result, idsOf(FIGURES)));
-  const caption = [origin, ...shortcomingsOf(result)].join(" ");
-  return `${[caption, comparison, warmUpTableOf(warmUps)].join("\n\n")}\n`;
+  const failures = result.failures.map(({ stage }) => `**The stage \`${stage}\` failed.**`);
+  const caption = [origin, ...shortcomingsOf(result), ...failures].join(" ");
+  return `${[caption, tableOf(linesOf(result, idsOf(FIGURES))), warmUpTableOf(warmUps)].join("\n\n")}\n`;
 }

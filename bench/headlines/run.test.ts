@@ -27,3 +27,16 @@ test("a run with a time limit ends before the first stage that does not fit", as
   log.mockRestore();
   expect(result).toMatchObject({ stages: ["1 s"], failures: [] });
 });
+
+test("a stage whose warm-up has not settled is left for a resumed run", async () => {
+  const log = jest.spyOn(console, "log").mockReturnValue();
+  const result = { ...noMeasurements(), stages: [], failures: [] } as unknown as Required<Result>;
+  const stages = [false, true].map((isSettled): Stage => {
+    const warmUp = { workload: "produce", system: "Tidemark", rounds: [1], seconds: 1, isSettled };
+    const plan = { seconds: 1, measuredSeconds: 0, times: { clientWarmUpMs: 0, windowMs: 0 } };
+    return { ...plan, name: `settled: ${isSettled}`, run: ({ onWarmUp }) => Promise.resolve(onWarmUp(warmUp)) };
+  });
+  await new HeadlineRun({ systems: [], client: {} as Client }, result, () => {}).measure(stages);
+  log.mockRestore();
+  expect(result).toMatchObject({ stages: ["settled: true"], warmUps: [{ isSettled: true }], failures: [] });
+});

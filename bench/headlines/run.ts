@@ -4,14 +4,18 @@ import { promptDeletion } from "../figures/topics.ts";
 import { nowMs, sleep } from "../../test/harness/measurement/machine.ts";
 import { digits } from "../report/report.ts";
 import { isAlive, killClients, type Running, type System } from "../../test/harness/systems/system.ts";
+import { defectOf } from "../measurement/disturbance.ts";
+import { ATTEMPTS } from "../measurement/rounds.ts";
 import { FULL_WARM_UP } from "../measurement/warm-up.ts";
 import { FIGURES, type Measurements, noMeasurements, type Result } from "./result.ts";
 import type { Stage, StageContext } from "./stage.ts";
 
 /** The minimum warm-up of a new pair of clusters. */
 export const FIRST_WARM_UP_MS = FULL_WARM_UP.kafkaMinimumMs + FULL_WARM_UP.tidemarkMinimumMs;
+/** A warm-up may exceed its planned time by this much, because only a settled one can be published. */
+const SETTLING_MS_MAX = FIRST_WARM_UP_MS;
 /** A stage that is later than this is abandoned as hung. */
-const OVERRUN_MS_MAX = FIRST_WARM_UP_MS + 180_000;
+const OVERRUN_MS_MAX = SETTLING_MS_MAX + 180_000;
 /** How long an abandoned stage may take to delete its topics. */
 const CLEAN_UP_MS_MAX = 20_000;
 
@@ -71,7 +75,7 @@ export class HeadlineRun {
   async #stage(stage: Stage, untilMs: number): Promise<void> {
     this.#stageEndsAtMs = Math.max(this.#stageEndsAtMs, nowMs()) + stage.seconds * 1000;
     // A disturbed workload repeats its measured rounds.
-    const hangsAtMs = this.#stageEndsAtMs + stage.measuredSeconds * 1000 + OVERRUN_MS_MAX;
+    const hangsAtMs = this.#stageEndsAtMs + (ATTEMPTS - 1) * stage.measuredSeconds * 1000 + OVERRUN_MS_MAX;
     const limitMs = Math.min(hangsAtMs, untilMs) - nowMs();
     const signal = AbortSignal.timeout(Math.round(limitMs));
     if (stage.hasOwnClusters || stage.pair !== this.#last?.pair) await this.#stopClusters();
@@ -84,7 +88,8 @@ export class HeadlineRun {
     if ((await Promise.race([work, overrun])) !== "overrun") {
       // A resumed run forgets the failures, so it must repeat this stage.
       if (this.#result.failures.length > failureCount) throw new Error("a background task failed");
-      return this.#keep(stage, measured);
+      const defect = this.#result.isSmokeTest ? undefined : defectOf(measured);
+      return defect === undefined ? this.#keep(stage, measured) : say(`stage ${stage.name} is discarded: ${defect}`);
     }
     killClients();
     await Promise.race([work.catch(() => undefined), sleep(CLEAN_UP_MS_MAX)]);
@@ -130,7 +135,7 @@ export class HeadlineRun {
       ...this.#base,
       extent: result.isSmokeTest ? { ...SMOKE, ...shortened } : { ...FULL, ...stage.times, runs },
       signal,
-      warmUpUntilMs: result.isSmokeTest ? 0 : this.#stageEndsAtMs - stage.measuredSeconds * 1000,
+      warmUpUntilMs: result.isSmokeTest ? 0 : this.#stageEndsAtMs - stage.measuredSeconds * 1000 + SETTLING_MS_MAX,
       onWarmUp: (warmUp) => {
         lastWorkload = warmUp.workload;
         measured.warmUps.push(warmUp);
@@ -138,8 +143,8 @@ export class HeadlineRun {
       onDisturbance: (disturbance) => void measured.disturbances.push(disturbance),
       record: (id, { system }, value) => {
         if (signal.aborted) return;
-        const { name, unit } = FIGURES[id];
-        say(`${result.isSmokeTest ? "SMOKE TEST: " : ""}${system.name}: ${name}: ${digits(value)} ${unit}`);
+        const { figure, unit } = FIGURES[id];
+        say(`${result.isSmokeTest ? "SMOKE TEST: " : ""}${system.name}: ${figure}: ${digits(value)} ${unit}`);
         measured.figures[id] ??= {};
         note(measured.figures[id], system.name, value);
         if (lastWorkload !== undefined && id !== "produceCold") measured.workloads[id] = lastWorkload;

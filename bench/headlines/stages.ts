@@ -6,6 +6,7 @@ import { type Context, type Pair, withSystem } from "../figures/context.ts";
 import { endToEndRuns } from "../figures/end-to-end.ts";
 import { gapAfter } from "../figures/failover.ts";
 import { largeBatchRuns, megabytesOf } from "../figures/throughput.ts";
+import { alternateTimes } from "../measurement/rounds.ts";
 import { librdkafkaLoad } from "../workloads/librdkafka-load.ts";
 import { residentBytes, sleep } from "../../test/harness/measurement/machine.ts";
 import { end, type StartOptions } from "../../test/harness/systems/system.ts";
@@ -17,16 +18,14 @@ export const COLD = { ...UNTIMED, hasOwnClusters: true } as const;
 /** Gives every round a new cluster. */
 function coldRounds(options: StartOptions, round: (context: StageContext, pair: Pair) => Promise<void>): Stage["run"] {
   return async (context) => {
-    for (let run = 0; run < context.extent.runs; run++) {
-      for (const system of context.systems) {
-        context.signal?.throwIfAborted();
-        await withSystem(system, { ...options, restartsBrokers: false }, async (running) => {
-          await round(context, { system, running });
-          // Kafka's clean shutdown would wait for a controller quorum that may no longer exist.
-          await end(running.pids, 0);
-        });
-      }
-    }
+    await alternateTimes(context.extent.runs, context.systems, async (system) => {
+      context.signal?.throwIfAborted();
+      await withSystem(system, { ...options, restartsBrokers: false }, async (running) => {
+        await round(context, { system, running });
+        // Kafka's clean shutdown would wait for a controller quorum that may no longer exist.
+        await end(running.pids, 0);
+      });
+    });
   };
 }
 

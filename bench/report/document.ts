@@ -1,11 +1,17 @@
-/* The benchmarks page is written by hand, except for the regions between `<!-- NAME -->` and `<!-- /NAME -->`. */
+/*
+ * The benchmarks page and the README are written by hand, except for the regions between `<!-- NAME -->` and
+ * `<!-- /NAME -->`. A region `until NAME` has notes that hold only for the published run of that name.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { root } from "../../test/harness/root.ts";
-import { say } from "../figures/context.ts";
-import { describeMachine } from "../../test/harness/measurement/machine.ts";
 
-export const BENCHMARKS_PAGE = path.join(root, "docs/reference/benchmarks.md");
+export const BENCHMARKS_PAGE = "docs/reference/benchmarks.md";
+export const README = "README.md";
+
+/** The text of regions, by the page's path in a checkout and the region's name. */
+export type Regions = Readonly<Record<string, Readonly<Record<string, string>>>>;
+
+export const resultFileOf = (run: string): string => `docs/reference/benchmarks-${run}.json`;
 
 function boundsOf(page: string, name: string): { start: number; end: number } {
   const opening = `<!-- ${name} -->\n`;
@@ -20,31 +26,29 @@ export function regionOf(page: string, name: string): string {
   return page.slice(start, end);
 }
 
-/** The page with another text in one region. @throws Error if the page has no such region */
-export function withRegion(page: string, { name, text }: { name: string; text: string }): string {
+function withRegion(page: string, [name, text]: readonly [string, string]): string {
   const { start, end } = boundsOf(page, name);
   return page.slice(0, start) + text + page.slice(end);
 }
 
-/** Replaces the generated part of the details in docs/reference/benchmarks.md. */
-export function publishDetails(text: string): void {
-  const page = readFileSync(BENCHMARKS_PAGE, "utf8");
-  writeFileSync(BENCHMARKS_PAGE, withRegion(page, { name: "details", text }));
-  say(`written: ${BENCHMARKS_PAGE}`);
+const withoutNotes = (page: string, run: string): string =>
+  page.replaceAll(new RegExp(`<!-- until ${run} -->\n.*?<!-- /until ${run} -->\n+`, "gs"), "");
+
+/** Writes the regions, and deletes the notes on the runs that are replaced. @throws Error if a region is missing */
+export function writeRegions(checkout: string, regions: Regions, replacedRuns: readonly string[]): void {
+  const pages = Object.entries(regions).map(([name, texts]) => {
+    const file = path.join(checkout, name);
+    const page = replacedRuns.reduce(withoutNotes, readFileSync(file, "utf8"));
+    return { file, text: Object.entries(texts).reduce(withRegion, page) };
+  });
+  for (const { file, text } of pages) writeFileSync(file, text);
 }
 
-export const today = (): string => new Date().toISOString().slice(0, 10);
-
-const read = (file: string): string => readFileSync(path.join(root, file), "utf8");
-
-/** This machine, and Tidemark's version. */
-export function describeTidemarkSetup(): string {
-  const { version } = JSON.parse(read("package.json")) as { version: string };
-  return `${describeMachine()}, Tidemark ${version}`;
-}
-
-/** This machine, and the versions of both systems. */
-export function describeSetup(): string {
-  const kafka = /<kafka\.version>([^<]+)</.exec(read("test/harness/systems/kafka/pom.xml"))?.[1];
-  return `${describeTidemarkSetup()}, Apache Kafka ${kafka}`;
+/** The present text of the regions that `regions` names. */
+export function readRegions(checkout: string, regions: Regions): Regions {
+  const pages = Object.entries(regions).map(([name, texts]) => {
+    const page = readFileSync(path.join(checkout, name), "utf8");
+    return [name, Object.fromEntries(Object.keys(texts).map((region) => [region, regionOf(page, region)]))] as const;
+  });
+  return Object.fromEntries(pages);
 }

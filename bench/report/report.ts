@@ -4,10 +4,10 @@ import type { WarmUp } from "../measurement/warm-up.ts";
 /** What the rows of the table are about, in its order. */
 const groups = [
   "Produce",
-  "Latency",
-  "Single records and reads",
-  "Compaction",
-  "Failover, startup and memory",
+  "Consume",
+  "Backlogs and compaction",
+  "Failover and startup",
+  "Memory",
   "Control plane",
   "Many partitions",
   "Many connections",
@@ -22,6 +22,8 @@ export interface Row {
   readonly better: "more" | "less";
   readonly tidemark: Summary | undefined;
   readonly kafka: Summary | undefined;
+  /** Why the figure cannot be published. */
+  readonly caveats?: readonly string[];
 }
 
 export const digits = (value: number): string =>
@@ -33,10 +35,19 @@ export function cell(summary: Summary | undefined, unit: string): string {
   return `${digits(summary.median)} ${unit}${spread}`;
 }
 
-/** Tidemark's median over Kafka's; undefined when one of them is missing or zero. */
-export function ratioOf(row: Row): number | undefined {
-  if (row.tidemark === undefined || row.kafka === undefined || row.kafka.median === 0) return undefined;
-  return row.tidemark.median / row.kafka.median;
+/** Tidemark's advantage: above 1 where it is better. Undefined unless both medians are positive. */
+export function advantageOf({ better, tidemark, kafka }: Row): number | undefined {
+  if (tidemark === undefined || kafka === undefined || tidemark.median <= 0 || kafka.median <= 0) return undefined;
+  return better === "more" ? tidemark.median / kafka.median : kafka.median / tidemark.median;
+}
+
+/** Undefined if a system was not measured, or if the ranges of the two systems overlap. */
+export function winnerOf(row: Row): "Tidemark" | "Kafka" | undefined {
+  const [advantage, { tidemark, kafka }] = [advantageOf(row), row];
+  if (advantage === undefined || (tidemark!.least <= kafka!.greatest && kafka!.least <= tidemark!.greatest)) {
+    return undefined;
+  }
+  return advantage > 1 ? "Tidemark" : "Kafka";
 }
 
 export function markdownOf(head: readonly string[], rows: readonly (readonly string[])[]): string {
@@ -44,18 +55,33 @@ export function markdownOf(head: readonly string[], rows: readonly (readonly str
   return [lineOf(head), `|${"---|".repeat(head.length)}`, ...rows.map(lineOf)].join("\n");
 }
 
-function cellsOf(row: Row): string[] {
-  const [{ figure, tidemark, kafka, unit }, ratio] = [row, ratioOf(row)];
-  return [figure, cell(tidemark, unit), cell(kafka, unit), ratio === undefined ? "–" : `${digits(ratio)} ×`];
+function betterOf(row: Row): string {
+  const [advantage, winner] = [advantageOf(row), winnerOf(row)];
+  if (advantage === undefined) return "–";
+  const factor = Math.max(advantage, 1 / advantage);
+  return winner === undefined ? "neither" : `${winner}, ${factor.toFixed(factor < 10 ? 1 : 0)} ×`;
 }
 
-/** The rows as a Markdown table, each group under its name. */
+/** The rows as a Markdown table. Kafka's columns, the caveats and the names of groups appear only where needed. */
 export function tableOf(rows: readonly Row[]): string {
-  const lines = groups.flatMap((group) => {
-    const members = rows.filter((row) => row.group === group);
-    return members.length === 0 ? [] : [[`**${group}**`, "", "", ""], ...members.map(cellsOf)];
-  });
-  return markdownOf(["figure", "Tidemark", "Apache Kafka", "Tidemark ÷ Kafka"], lines);
+  const columns: Record<string, (row: Row) => string> = {
+    figure: ({ figure }) => figure,
+    Tidemark: ({ tidemark, unit }) => cell(tidemark, unit),
+  };
+  if (rows.some(({ kafka }) => kafka !== undefined)) {
+    columns["Apache Kafka"] = ({ kafka, unit }) => cell(kafka, unit);
+    columns["better"] = betterOf;
+  }
+  if (rows.some(({ caveats = [] }) => caveats.length > 0)) {
+    columns["caveats"] = ({ caveats = [] }) => caveats.join("; ") || "–";
+  }
+  const head = Object.keys(columns);
+  const present = groups.filter((group) => rows.some((row) => row.group === group));
+  const lines = present.flatMap((group) => [
+    ...(present.length > 1 ? [head.map((_, index) => (index === 0 ? `**${group}**` : ""))] : []),
+    ...rows.filter((row) => row.group === group).map((row) => Object.values(columns).map((cellOf) => cellOf(row))),
+  ]);
+  return markdownOf(head, lines);
 }
 
 /** How long each system was warmed up on each workload, as a Markdown table. */
