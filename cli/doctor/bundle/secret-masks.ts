@@ -23,6 +23,7 @@ const PATTERNS: readonly (readonly [RegExp, string])[] = [
 const VALUE_LENGTH = { min: 6, max: 4096 };
 /** A value of this length is also masked inside a longer word. */
 const DISTINCT_LENGTH = 16;
+const WORD_CHARACTER = /[\w-]/;
 
 export const withoutCredentials = (text: string): string =>
   PATTERNS.reduce(
@@ -32,16 +33,38 @@ export const withoutCredentials = (text: string): string =>
     }),
   );
 
-/** Returns a function that masks these values, and everything that has the form of a credential. */
+/**
+ * Returns a function that masks these values, and everything that has the form of a credential. Each resource can add
+ * values, so they are looked up by their prefix: a regular expression would try all of them at every position.
+ */
 export function maskOf(values: Iterable<string>): (text: string) => string {
-  const alternatives = [...values]
-    .filter(({ length }) => length >= VALUE_LENGTH.min && length <= VALUE_LENGTH.max)
-    .sort((a, b) => b.length - a.length)
-    .map((value) => {
-      const escaped = value.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-      return value.length < DISTINCT_LENGTH ? `(?<![\\w-])${escaped}(?![\\w-])` : escaped;
-    });
-  if (alternatives.length === 0) return withoutCredentials;
-  const known = new RegExp(alternatives.join("|"), "g");
-  return (text) => withoutCredentials(text.replace(known, MASK));
+  const { min, max } = VALUE_LENGTH;
+  const secrets = new Set([...values].filter(({ length }) => length >= min && length <= max));
+  const lengthsByPrefix = new Map<string, Set<number>>();
+  for (const secret of [...secrets].sort((a, b) => b.length - a.length)) {
+    const prefix = secret.slice(0, min);
+    lengthsByPrefix.set(prefix, (lengthsByPrefix.get(prefix) ?? new Set<number>()).add(secret.length));
+  }
+  /** The end of the longest value that starts at this position, or null. */
+  const endOfSecret = (text: string, start: number): number | null => {
+    const lengths = lengthsByPrefix.get(text.slice(start, start + min));
+    if (lengths === undefined) return null;
+    for (const length of lengths) {
+      const end = start + length;
+      if (end > text.length || !secrets.has(text.slice(start, end))) continue;
+      if (length >= DISTINCT_LENGTH || !WORD_CHARACTER.test(text.charAt(start - 1) + text.charAt(end))) return end;
+    }
+    return null;
+  };
+  return (text) => {
+    let masked = "";
+    let copied = 0;
+    for (let start = 0; start + min <= text.length; start = Math.max(start + 1, copied)) {
+      const end = endOfSecret(text, start);
+      if (end === null) continue;
+      masked += text.slice(copied, start) + MASK;
+      copied = end;
+    }
+    return withoutCredentials(masked + text.slice(copied));
+  };
 }
