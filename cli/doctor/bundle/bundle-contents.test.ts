@@ -1,6 +1,7 @@
 import { expect, test } from "@jest/globals";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import { BundleContents, LOG_BYTES_MAX } from "./bundle-contents.ts";
+import { maskOf } from "./secret-masks.ts";
 
 const logLine = (fields: object): string => JSON.stringify({ level: "info", timestamp: "t", ...fields });
 
@@ -69,4 +70,25 @@ test("a source that fails, hangs or is too large is listed, and the other files 
     { file: "hangs", reason: "the time limit of 1 s was reached" },
     { file: "large", reason: expect.stringContaining("the size limit") },
   ]);
+});
+
+test("a profile that hangs leaves time for the other files", async () => {
+  const clock = new FakeClock();
+  const contents = new BundleContents(clock);
+  const collected = contents
+    .cpuProfile("profile", () => new Promise<string>(() => {}))
+    .then(() => contents.json("later", async () => ({})));
+  await clock.advance(30_000);
+  await collected;
+  const { files, missing } = contents.finish();
+  expect([...files.keys()]).toEqual(["later"]);
+  expect(missing).toEqual([{ file: "profile", reason: "the time limit of 30 s was reached" }]);
+});
+
+test.each([
+  ["hunter2 hunter2.more,hunter2", "*** ***,***"],
+  ["hunter22 a-hunter2 short", "hunter22 a-hunter2 short"],
+  ["x0123456789abcdef0123456789abcdefx", "x******x"],
+])("the longest omitted value is masked, and a short one only as a word: %s", (text, masked) => {
+  expect(maskOf(["short", "hunter2", "hunter2.more", "0123456789abcdef"])(text)).toBe(masked);
 });

@@ -19,6 +19,8 @@ export const LOG_BYTES_MAX = 2 * 2 ** 20;
 export const RESPONSE_BYTES_MAX = 32 * 2 ** 20;
 export const REQUEST_TIMEOUT_MS = 10_000;
 const CONCURRENT_REQUESTS = 12;
+/** The profile is requested first, and brokers that do not respond must not use up the time of the other files. */
+const AFTER_PROFILE_MS = 30_000;
 
 /** What the processes and Node write to standard error when they exit. */
 const PLAIN_LOG_LINE = /^(?:tidemark[ :]|FATAL ERROR: |\s+at \S)/;
@@ -49,13 +51,18 @@ export class BundleContents {
     this.#deadlineMs = clock.monotonic() + limits.timeMs;
   }
 
-  /** Never rejects. @returns null if `read` fails or exceeds the time limit; `file` is then listed as missing. */
-  attempt<T>(file: string, read: () => Promise<T>): Promise<T | null> {
+  /**
+   * Never rejects.
+   * @param reservedMs  the part of the time limit that is left to later files.
+   * @returns null if `read` fails or exceeds the time limit; `file` is then listed as missing.
+   */
+  attempt<T>(file: string, read: () => Promise<T>, reservedMs = 0): Promise<T | null> {
+    const limitMs = this.#limits.timeMs - reservedMs;
     return this.#requests.pass(async () => {
-      const remainingMs = this.#deadlineMs - this.#clock.monotonic();
+      const remainingMs = this.#deadlineMs - reservedMs - this.#clock.monotonic();
       try {
         const result = remainingMs > 0 ? await within(this.#clock, remainingMs, read()) : null;
-        if (result === null) this.skip(file, `the time limit of ${this.#limits.timeMs / 1000} s was reached`);
+        if (result === null) this.skip(file, `the time limit of ${limitMs / 1000} s was reached`);
         return result;
       } catch (error) {
         this.skip(file, isTidemarkError(error) ? error.message : String(error));
@@ -102,10 +109,10 @@ export class BundleContents {
     this.#addBulk(file, text, () => text);
   }
 
-  /** A profile has the names of functions, and no values. @returns whether it was added. */
-  async cpuProfile(file: string, read: () => Promise<string>): Promise<boolean> {
-    const text = await this.attempt(file, read);
-    return text !== null && this.#add(file, text, () => text);
+  /** A profile has the names of functions, and no values. */
+  async cpuProfile(file: string, read: () => Promise<string>): Promise<void> {
+    const text = await this.attempt(file, read, AFTER_PROFILE_MS);
+    if (text !== null) this.#add(file, text, () => text);
   }
 
   /** The final text of each file, sorted by name. */
