@@ -132,6 +132,11 @@ test.each<[string, Changes, string]>([
     { spec: { rack: { topologyKey: "kubernetes.io/hostname" }, config: {} } },
     "zones warning, syncing warning",
   ],
+  [
+    "racks that the operator could not read",
+    { conditions: { RacksKnown: "False" }, brokers: { racks: new Map([[0, null]]) } },
+    "zones failed, follower-fetching notChecked",
+  ],
   ["min ISR 1", { topic: { minIsr: 1 } }, "min-isr failed"],
   ["min ISR 3", { topic: { minIsr: 3 } }, "min-isr failed"],
   ["unclean elections", { topic: { allowsUncleanElection: true } }, "min-isr warning"],

@@ -21,7 +21,8 @@ function zonesOf(facts: KubernetesFacts, brokers?: readonly number[]): Set<strin
   const byBroker = known(facts.racks);
   const down = brokers?.find((broker) => !byBroker.has(broker));
   if (down !== undefined) throw new Unknown(`the zone of broker ${down} is unknown while it is down`);
-  return new Set((brokers ?? [...byBroker.keys()]).flatMap((broker) => byBroker.get(broker) ?? []));
+  const zoneOf = (broker: number): string => known(byBroker.get(broker) ?? new Unknown(`broker ${broker} has no rack`));
+  return new Set((brokers ?? [...byBroker.keys()]).map(zoneOf));
 }
 
 export function* spareBroker(facts: KubernetesFacts): Findings {
