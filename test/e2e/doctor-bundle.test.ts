@@ -1,6 +1,15 @@
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import path from "node:path";
@@ -70,8 +79,12 @@ test("without an authorizer the token permits a profile, and ctrl-C leaves no fi
   expect(existsSync(inData("a.tgz"))).toBe(false);
   await until(hasLogged("CPU profile stopped"));
 
-  writeFileSync(inData("token"), "another");
-  expect(await doctor("--bundle", inData("a.tgz"), ...PROFILE).exit()).toBe(1);
+  // The cluster would adopt another token in its own directory, so the command gets a second directory.
+  const entries = readdirSync(site.folder).filter((name) => name !== "token");
+  mkdirSync(inData("other"));
+  for (const name of entries) symlinkSync(inData(name), inData(`other/${name}`));
+  writeFileSync(inData("other/token"), "another");
+  expect(await site.run(["doctor", "--data", inData("other"), "--bundle", inData("a.tgz"), ...PROFILE]).exit()).toBe(1);
   expect(extracted("a.tgz", "summary.json")).toContain("requires the cluster's internal token");
   const before = readFileSync(inData("a.tgz"));
   expect(await doctor("--bundle", inData("a.tgz")).exit()).toBe(1);
