@@ -179,6 +179,10 @@ test("a user who may read only the Cluster passes only the checks that need noth
   expect([report.result, ...passed(report)]).toEqual(["incomplete", "health", "security", "certificates", "backup"]);
 });
 
+test("resources does not pass without a broker pod to inspect", async () => {
+  expect(notPassed(await reportWith({ api: { "kafka/pods": [] } }))).toContain("resources notChecked");
+});
+
 test("health does not pass without the conditions that it reports", async () => {
   const report = await reportWith({ status: { conditions: [{ type: "Ready", status: "True" }] } });
   expect(passed(report)).not.toContain("health");

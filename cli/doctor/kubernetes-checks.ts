@@ -101,7 +101,10 @@ function* resources(facts: KubernetesFacts): Findings {
   if (isInSpec) yield throttled("Remove spec.resources.limits.cpu.");
   const consequence = "A broker can be starved of CPU, or use up the memory of its node.";
   yield* rejectStatus(facts, "ResourcesComplete", { status: "False", consequence });
-  if (!isInSpec && known(facts.brokerPods).some(({ spec }) => hasCpuLimit(spec))) {
+  if (isInSpec) return "";
+  const pods = known(facts.brokerPods);
+  if (pods.length === 0) throw new Unknown("the Cluster has no broker pods");
+  if (pods.some(({ spec }) => hasCpuLimit(spec))) {
     yield throttled("Remove the default CPU limit from the namespace's LimitRange or admission policy.");
   }
   return "The brokers have a CPU request, a memory limit, and no CPU limit.";

@@ -91,6 +91,16 @@ test("without an authorizer the token permits a profile, and ctrl-C leaves no fi
   expect(readFileSync(inData("a.tgz"))).toEqual(before);
 });
 
+test("a broker that dies during its profile is named as the cause", async () => {
+  site = new Site();
+  await site.up("--brokers", "1").ready();
+  const command = doctor("--bundle", inData("a.tgz"), "--cpu-profile", "0", "--cpu-profile-duration", "60s");
+  await until(() => readFileSync(inData("logs/broker-0.log"), "utf8").includes("CPU profile started"));
+  site.signal(0, "SIGKILL");
+  expect(await command.exit()).toBe(1);
+  expect(extracted("a.tgz", "summary.json")).toContain("broker 0 did not respond");
+});
+
 test("a Cluster that is forbidden or unreachable is listed as missing, but a mistyped name is an error", async () => {
   site = new Site();
   const server = createServer(({ url = "" }, response) => {

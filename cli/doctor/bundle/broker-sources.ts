@@ -1,11 +1,12 @@
 import { profileKeyOf } from "#adapters/cpu-profiler.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { TidemarkError } from "#base/errors.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { BrokerId } from "#base/ids.ts";
 import { profileBroker } from "#protocol/apis/32060-profile-broker.ts";
 import type { AdminClient } from "../../../client/admin/admin-client.ts";
 import { clusterEvents } from "../../../client/admin/cluster-events.ts";
 import { timelineOf } from "../../../client/admin/timeline.ts";
+import { reasonOf } from "../../../client/errors.ts";
 import { warn } from "../../terminal/exit.ts";
 import { REQUEST_TIMEOUT_MS } from "./bundle-contents.ts";
 
@@ -40,7 +41,7 @@ export async function cpuProfile(
     throw new TidemarkError("PEER_UNREACHABLE", `broker ${broker} is down, fenced or unknown; live brokers: ${live}`);
   }
   warn(`recording a CPU profile of broker ${broker} for ${durationMs / 1000} s`);
-  const response = await client.call(async (kafka) => {
+  const recorded = client.call(async (kafka) => {
     const patient = kafka.withOptions({ requestTimeoutMs: durationMs + 2 * REQUEST_TIMEOUT_MS });
     try {
       const connection = await patient.connection(address);
@@ -53,6 +54,11 @@ export async function cpuProfile(
     } finally {
       patient.close();
     }
+  });
+  const response = await recorded.catch((error: unknown) => {
+    if (!isTidemarkError(error) || error.code !== "PEER_UNREACHABLE") throw error;
+    // The client's own message blames the bootstrap servers, which have just responded.
+    throw new TidemarkError("PEER_UNREACHABLE", `broker ${broker} did not respond: ${reasonOf(error.cause)}`);
   });
   if (response === null) {
     throw new TidemarkError("REFUSED", `broker ${broker} runs a version without CPU profiles; upgrade it`);
