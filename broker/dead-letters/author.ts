@@ -12,11 +12,14 @@ export class Author {
   readonly #broker: BrokerContext;
   /** Null if the topic was named while no ACLs applied. */
   readonly #client: Client | null;
+  readonly #meter: Meter | null;
 
   constructor(broker: BrokerContext, group: string) {
     const identity = broker.image.groupConfigs.get(group)?.deadLetterAuthor;
     this.#broker = broker;
     this.#client = broker.access === null || identity === undefined ? null : new Client(broker.access, identity);
+    const user = this.#client?.principal.slice("User:".length);
+    this.#meter = user === undefined ? null : new Meter(broker.quotas, { user, clientId: "" });
   }
 
   /** An unknown author has no permission once ACLs are enforced. */
@@ -26,10 +29,12 @@ export class Author {
     return this.#client.may(operation, "TOPIC", topic, API_NAME);
   }
 
+  get exceedsProducerQuota(): boolean {
+    return this.#meter !== null && this.#meter.waitMs("producer_byte_rate") > 0;
+  }
+
   /** Null without a known author. */
   newQuotaCharge(): RequestQuotaCharge | null {
-    if (this.#client === null) return null;
-    const user = this.#client.principal.slice("User:".length);
-    return new RequestQuotaCharge(new Meter(this.#broker.quotas, { user, clientId: "" }));
+    return this.#meter && new RequestQuotaCharge(this.#meter);
   }
 }

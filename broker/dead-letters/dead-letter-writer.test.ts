@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { afterEach, describe, expect, test } from "@jest/globals";
+import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { Offset, PartitionEpoch } from "#base/ids.ts";
 import {
@@ -290,19 +290,36 @@ describe("the permissions of the principal who named the topic", () => {
     scene.allow(["WRITE", "dlq.g"], ["READ", "t"]);
     await scene.reject(["b"]);
     expect(scene.letters).toMatchObject([{ key: null, value: null }, { value: "b" }]);
+    expect(scene.broker.lines.filter(({ level }) => level === "warn")).toMatchObject([
+      { fields: { principal: "User:ann", operation: "READ", resource: "TOPIC t", api: "DeadLetters" } },
+    ]);
   });
 
-  test("include its producer quota", async () => {
-    begin({ hasAcls: true });
-    scene.addTopic();
-    scene.allow(["WRITE", "dlq.g"]);
-    scene.broker.apply({ quotas: [{ entity: { user: "ann" }, values: { producer_byte_rate: 100 } }] });
-    await scene.reject(Array.from({ length: 100 }, () => "v"));
-    await scene.reject(["next"]);
-    await scene.pass(RETRIES_MS);
-    expect(scene.offsets).toHaveLength(100);
-    await scene.pass(300_000);
-    expect(scene.offsets).toHaveLength(101);
+  describe("include its producer quota", () => {
+    beforeEach(async () => {
+      begin({ hasAcls: true });
+      scene.addTopic();
+      scene.allow(["WRITE", "dlq.g"]);
+      scene.broker.apply({ quotas: [{ entity: { user: "ann" }, values: { producer_byte_rate: 100 } }] });
+      await scene.reject(Array.from({ length: 100 }, () => "v"));
+    });
+
+    test("which also delays the letters of a later share session, until it is raised", async () => {
+      await scene.open();
+      await scene.reject(["next"]);
+      await scene.pass(RETRIES_MS);
+      expect([scene.offsets.length, scene.waiting]).toEqual([100, ["QuotaExceeded 1"]]);
+      scene.broker.apply({ quotas: [{ entity: { user: "ann" }, values: { producer_byte_rate: 1_000_000 } }] });
+      await scene.pass(RETRIES_MS);
+      expect([scene.offsets.length, scene.waiting]).toEqual([101, []]);
+    });
+
+    test("which delays no record once the topic is unset", async () => {
+      await scene.reject(["next"]);
+      scene.configure({ [DEAD_LETTER_TOPIC_KEY]: "" });
+      await scene.pass(RETRIES_MS);
+      expect([scene.offsets.length, await scene.start()]).toEqual([100, 101]);
+    });
   });
 
   test("must include Create for an automatic creation, which counts against the principal's quota", async () => {

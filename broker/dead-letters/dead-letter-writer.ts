@@ -90,11 +90,10 @@ export class DeadLetterWriter implements LetterWriter {
       },
     );
     this.#lanes[lane] = null;
-    if ("count" in outcome) {
-      this.writtenCount += outcome.count;
+    if (typeof outcome === "number") {
+      this.writtenCount += outcome;
       this.#sources.set(source, { failures: 0, cause: null });
-      if (outcome.throttleMs === 0) this.#enqueue(source);
-      else this.#broker.deadlines.after(outcome.throttleMs, () => this.#enqueue(source));
+      this.#enqueue(source);
     } else if (!this.#isStopped) this.#retryLater(source, outcome);
     this.#fillLanes();
   }

@@ -10,14 +10,6 @@ import { produceLetters } from "./produce-letters.ts";
 /** Bounds the time for which one batch blocks the event loop. */
 const LETTERS_MAX = 500;
 
-export interface Written {
-  readonly count: number;
-  /** The delay before the next batch, which the author's `producer_byte_rate` requires. */
-  readonly throttleMs: number;
-}
-
-const NOTHING: Written = { count: 0, throttleMs: 0 };
-
 interface Attempt {
   readonly author: Author;
   readonly source: DeadLetterSource;
@@ -28,12 +20,12 @@ interface Attempt {
   readonly lettersMax: number;
 }
 
-/** Writes one batch of the source's dead letters, and then archives their records. */
+/** Writes one batch of the source's dead letters, and then archives their records. Returns the number of letters. */
 export async function writeLetters(
   broker: BrokerContext,
   source: DeadLetterSource,
   lane: string,
-): Promise<Written | Obstacle> {
+): Promise<number | Obstacle> {
   const { group, topicId } = source.key;
   const { shareDeadLetterTopic: name, shareDeadLetterCopyEnable } = broker.groupConfig(group);
   const sourceTopic = broker.image.topic(topicId)?.name;
@@ -41,17 +33,18 @@ export async function writeLetters(
   // A record of the dead-letter topic is in that topic already, and its letter would be delivered to the group again.
   if (name === "" || name === sourceTopic) {
     source.archive(source.awaitingLetters);
-    return NOTHING;
+    return 0;
   }
   const author = new Author(broker, group);
   const topic = findDestination(broker, name, author);
   if ("cause" in topic)
-    return topic.cause === "TopicMissing" ? ((await createDestination(broker, name, author)) ?? NOTHING) : topic;
+    return topic.cause === "TopicMissing" ? ((await createDestination(broker, name, author)) ?? 0) : topic;
+  if (author.exceedsProducerQuota) return { cause: "QuotaExceeded" };
   const copies = shareDeadLetterCopyEnable && author.may("READ", sourceTopic);
   return writeBatch(broker, { author, source, sourceTopic, topic, lane, copies, lettersMax: LETTERS_MAX });
 }
 
-async function writeBatch(broker: BrokerContext, attempt: Attempt): Promise<Written | Obstacle> {
+async function writeBatch(broker: BrokerContext, attempt: Attempt): Promise<number | Obstacle> {
   const { author, source, sourceTopic, topic, lane, copies, lettersMax } = attempt;
   const { group, partition } = source.key;
   const { maxMessageBytes, segmentBytes, recordBytesMax } = broker.topicConfig(topic);
@@ -64,14 +57,13 @@ async function writeBatch(broker: BrokerContext, attempt: Attempt): Promise<Writ
     const unreadable = await copyContents(letters, { replica: source.replica, slices: broker.slices });
     if (unreadable !== null) return unreadable;
   } else letters.addHeadersBelow(Number.POSITIVE_INFINITY);
-  if (letters.count === 0) return NOTHING;
+  if (letters.count === 0) return 0;
   const records = letters.bytes();
   const obstacle = await produceLetters(broker, { topic, partition: partition % topic.partitionCount, records, lane });
   if (obstacle === null) {
     source.archive(letters.ranges);
-    const charge = author.newQuotaCharge();
-    charge?.produced(records.length);
-    return { count: letters.count, throttleMs: charge?.throttleMs ?? 0 };
+    author.newQuotaCharge()?.produced(records.length);
+    return letters.count;
   }
   // The topic's `compression.type` can enlarge a batch of incompressible records.
   if (obstacle.isTooLarge !== true) return obstacle;

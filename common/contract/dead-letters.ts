@@ -13,6 +13,7 @@ export const deadLetterCauses = {
   WriteNotAuthorized:
     `the principal who set ${DEAD_LETTER_TOPIC_KEY} may not write to the topic; ` + "grant Write, or set the key again",
   CreateNotAuthorized: `the principal who set ${DEAD_LETTER_TOPIC_KEY} may not create the topic; create it`,
+  QuotaExceeded: `the principal who set ${DEAD_LETTER_TOPIC_KEY} exceeds its producer_byte_rate; raise the quota`,
   SourceUnreadable: "the records to copy cannot be read from the disk or the object store",
   WriteFailed: "the topic rejects the dead letters; see the broker's log",
 } as const;
