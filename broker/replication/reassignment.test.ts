@@ -220,6 +220,16 @@ describe("a replica that was removed", () => {
     expect(confirmed().length).toBe(2);
   });
 
+  test("is forgotten when its topic is deleted before a row reflects the confirmation", async () => {
+    await started();
+    await remove(2);
+    await cluster.deleteTopic();
+    // A new session looks up every removal that the broker remembers.
+    const lookUp = jest.spyOn(cluster.manager(2).cluster, "partition");
+    cluster.manager(2).onSession();
+    expect(lookUp).not.toHaveBeenCalled();
+  });
+
   test("that comes back from the dead with its old data deletes it before anything else", async () => {
     await started();
     cluster.produce(1, "a");

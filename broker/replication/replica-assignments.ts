@@ -99,6 +99,13 @@ export class ReplicaAssignments {
     this.#openLater({ topic, topicId, partition });
   }
 
+  /** A deleted topic gets no further partition row that would end its pending removals. */
+  forgetDeletedTopics(): void {
+    for (const [key, { topicId }] of this.#removed) {
+      if (this.#host.cluster.isDeleted(topicId)) this.#removed.delete(key);
+    }
+  }
+
   /** Compares every replica with the snapshot of a new controller session, and confirms pending removals again. */
   onSession(): void {
     for (const replica of [...this.#table.all()]) {

@@ -198,6 +198,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   applyRows(rows: MetadataRows): void {
     if (this.#isStopped) return;
     for (const row of rows.deletions) this.#deletions.onRow(row);
+    if (rows.deletions.length > 0) this.#assignments.forgetDeletedTopics();
     for (const row of rows.partitions) this.#assignments.onRow(row);
     if (rows.topics.length > 0 || rows.brokerConfigs.length > 0) this.#configure();
     if (rows.brokers.length > 0) this.#onBrokers();
