@@ -1,6 +1,6 @@
 import { COMPLETED_DELETIONS_KEPT } from "../../../broker/control/metadata-image.ts";
 import type { Exception } from "../growth.ts";
-import { SEGMENT_BYTES } from "./deployment.ts";
+import { SEGMENT_BYTES } from "./launcher.ts";
 
 /** Each of these has a limit that a run may not reach. */
 export const EXCEPTIONS: readonly Exception[] = [
@@ -34,6 +34,11 @@ export const EXCEPTIONS: readonly Exception[] = [
     measure: /: (metadata\.json\S*|backup\/metadata) bytes$/,
     valueMax: 1.5e6,
     reason: "each copy of a broker's metadata lists the latest 1,000 deleted topics",
+  },
+  {
+    measure: /AttemptFence\.#highest$/,
+    valueMax: 5000,
+    reason: "each of up to five receivers remembers 1,000 retried or deleting requests (ADR 87)",
   },
   { measure: /LoadTable\.#partitions$/, valueMax: 200, reason: "deleted partitions are removed every minute" },
   { measure: /LogReader\.#hints$/, valueMax: 500, reason: "each log caches a fixed number of read positions" },
