@@ -189,7 +189,7 @@ slow-link: setup ## Compare clients behind a slow link with the newest release a
 	@$(NODE) test/slow-link/main.ts $(ARGS)
 
 .PHONY: soak
-soak: setup ## Check that no process grows under churn (MINUTES=60 runs the long form; S=cluster|operator)
+soak: setup ## Check that no process grows under churn (MINUTES=60 runs the long form; S=cluster|topics|operator)
 	@$(NODE) --disable-warning=ExperimentalWarning test/soak/main.ts $(if $(MINUTES),--minutes "$(MINUTES)") $(S)
 
 .PHONY: fuzz

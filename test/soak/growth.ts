@@ -29,6 +29,7 @@ export const PERIODS = 4;
 function toleranceOf(measure: string): { noise: number; perCycle: number } {
   if (measure.endsWith("resident bytes")) return { noise: 16e6, perCycle: 0 };
   if (/(heap|external) bytes$/.test(measure)) return { noise: 1e6, perCycle: 0 };
+  if (measure.endsWith("retained bytes")) return { noise: 2048, perCycle: 8 };
   if (measure.endsWith("bytes")) return { noise: 4096, perCycle: 8 };
   // Built-in types are shared by all code, including Node's own and every bounded cache.
   if (/(^|: )all /.test(measure)) return { noise: 1000, perCycle: 0.5 };

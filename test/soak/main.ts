@@ -15,8 +15,13 @@ import { startOperator } from "./operator/subject.ts";
 import { SoakRun } from "./run.ts";
 import { Sampler } from "./sampler.ts";
 import type { StartSubject, Subject } from "./subject.ts";
+import { startTopics } from "./topics/subject.ts";
 
-const SUBJECTS: Readonly<Record<string, StartSubject>> = { cluster: startCluster, operator: startOperator };
+const SUBJECTS: Readonly<Record<string, StartSubject>> = {
+  cluster: startCluster,
+  topics: startTopics,
+  operator: startOperator,
+};
 /** The cluster binds its ports seconds after it has chosen them. Another subject could take one in between. */
 const startups = new Semaphore(1);
 
@@ -54,7 +59,7 @@ async function main(): Promise<boolean> {
   }
   const known = Object.keys(SUBJECTS);
   const unknown = positionals.find((name) => !known.includes(name));
-  if (unknown !== undefined) throw new Error(`unknown subject "${unknown}"; use ${known.join(" or ")}`);
+  if (unknown !== undefined) throw new Error(`unknown subject "${unknown}"; use one of ${known.join(", ")}`);
   const names = positionals.length > 0 ? positionals : known;
   return (await Promise.all(names.map((name) => soak(name, minutes)))).every(Boolean);
 }

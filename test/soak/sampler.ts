@@ -1,7 +1,9 @@
+import { execFile } from "node:child_process";
 import { mkdirSync, readdirSync, statSync } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
 import path from "node:path";
-import { json } from "node:stream/consumers";
+import { json, text } from "node:stream/consumers";
+import { promisify } from "node:util";
 import { openFilesOf, residentBytes } from "../harness/measurement/machine.ts";
 
 /** Values by name. A missing value is 0. The name of a size ends in "bytes"; see `toleranceOf` in growth.ts. */
@@ -15,12 +17,14 @@ function add(measures: Measures, name: string, value: number): void {
   measures[name] = (measures[name] ?? 0) + value;
 }
 
-async function censusAt(socketPath: string): Promise<Measures> {
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    get({ socketPath, path: "/census", agent: false }, resolve).once("error", reject);
+function askAgent(socketPath: string, route: "/census" | "/snapshot"): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    get({ socketPath, path: route, agent: false }, resolve).once("error", reject);
   });
-  return (await json(response)) as Measures;
 }
+
+const censusAt = async (socketPath: string): Promise<Measures> =>
+  (await json(await askAgent(socketPath, "/census"))) as Measures;
 
 /** Measures Node processes that were started with `env`. */
 export class Sampler {
@@ -44,6 +48,16 @@ export class Sampler {
       for (const [name, value] of Object.entries(census)) add(measures, `workers: ${name}`, value);
     }
     return { ...measures, "resident bytes": residentBytes(pid), "file descriptors": openFilesOf(pid) };
+  }
+
+  /** The main thread's heap by retainer. Blocks it for seconds. The newest snapshot stays beside the socket. */
+  async retainers(pid: number): Promise<Measures> {
+    const file = await text(await askAgent(path.join(this.#sockets, `${pid}-0`), "/snapshot"));
+    // In another process, so that the clients and simulated brokers of other subjects keep running.
+    const program = path.join(import.meta.dirname, "retainers-main.ts");
+    const { stdout } = await promisify(execFile)(process.execPath, [program, file], { maxBuffer: Infinity });
+    const sizes = Object.entries(JSON.parse(stdout) as Measures);
+    return Object.fromEntries(sizes.map(([retainer, bytes]) => [`${retainer} retained bytes`, bytes]));
   }
 }
 

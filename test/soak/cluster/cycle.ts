@@ -12,14 +12,19 @@ export interface Clients {
   readonly sourceAdmin: AdminClient;
 }
 
-export interface Cycle extends Clients {
+/** What the producers and groups of one cycle need. */
+export interface Application {
   readonly number: number;
   /** The name of the cycle's user and topic, and the prefix of its groups, transactional id and subject. */
   readonly name: string;
-  readonly login: PasswordLogin;
+  readonly admin: AdminClient;
   /** As the cycle's user. */
   readonly access: BrokerAccess;
   readonly kafka: KafkaClient;
+}
+
+export interface Cycle extends Clients, Application {
+  readonly login: PasswordLogin;
 }
 
 export const eventually = untilWith({ retriesErrors: true, stepMs: 250 });

@@ -5,12 +5,12 @@ import { alterConfigs } from "../../../client/admin/config-requests.ts";
 import { GroupAdmin } from "../../../client/admin/group-admin.ts";
 import type { GroupType } from "../../../console/api/groups.ts";
 import { joinGroup } from "../../harness/clients/group-members.ts";
-import { type Cycle, eventually, step } from "./cycle.ts";
+import { type Application, eventually, step } from "./cycle.ts";
 import { partitionsOf } from "./records.ts";
 
 /** Acquires records in a share session, and abandons both. */
 async function acquire(
-  { kafka, admin, name }: Cycle,
+  { kafka, admin, name }: Application,
   { group, topic }: { group: string; topic: string },
 ): Promise<void> {
   const configure = (value: string | null): Promise<void> =>
@@ -24,7 +24,7 @@ async function acquire(
   await configure(null);
 }
 
-async function useGroup(cycle: Cycle, { type, topic }: { type: GroupType; topic: string }): Promise<void> {
+export async function useGroup(cycle: Application, { type, topic }: { type: GroupType; topic: string }): Promise<void> {
   const group = `${cycle.name}-${type}`;
   const groups = new GroupAdmin(cycle.admin);
   await step(`use group ${group}`, async () => {
@@ -43,14 +43,14 @@ async function useGroup(cycle: Cycle, { type, topic }: { type: GroupType; topic:
 }
 
 /** Joins a group and sends no further heartbeat, so that the member and then the group expire. */
-async function abandonGroup({ kafka, name }: Cycle): Promise<void> {
+async function abandonGroup({ kafka, name }: Application): Promise<void> {
   const groupId = `${name}-abandoned`;
   const member = { groupId, memberId: randomUUID(), memberEpoch: 0, rebalanceTimeoutMs: 5000, topicPartitions: [] };
   const coordinator = await kafka.coordinator("group", groupId);
   await kafka.request(consumerGroupHeartbeat, { ...member, subscribedTopicRegex: name }, coordinator);
 }
 
-export async function churnGroups(cycle: Cycle, topic: string): Promise<void> {
+export async function churnGroups(cycle: Application, topic: string): Promise<void> {
   const used = (["classic", "consumer", "share"] as const).map((type) => useGroup(cycle, { type, topic }));
   await Promise.all([...used, step("abandon a group", () => abandonGroup(cycle))]);
 }

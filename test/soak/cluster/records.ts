@@ -9,7 +9,7 @@ import { type BatchOptions, RecordBatchWriter } from "#protocol/records/record-b
 import type { KafkaClient } from "../../../client/kafka-client.ts";
 import type { Address } from "../../../client/network/dial.ts";
 import { EARLIEST, offsetsOnLeader, topicMetadata } from "../../../client/topic-metadata.ts";
-import type { Cycle } from "./cycle.ts";
+import type { Application } from "./cycle.ts";
 
 const RECORDS_PER_BATCH = 10;
 /** Large batches fill this topic's cache of recent records within a few cycles. Until then, the cache would grow. */
@@ -66,7 +66,7 @@ export async function read(kafka: KafkaClient, topic: string): Promise<void> {
 }
 
 /** Writes records and an offset in a transaction. Cycles take turns to commit it, abort it, and let it time out. */
-export async function transact({ kafka, admin, name, number }: Cycle, topics: readonly string[]): Promise<void> {
+export async function transact({ kafka, admin, name, number }: Application, topics: readonly string[]): Promise<void> {
   const partitions = await Promise.all(topics.map(async (topic) => (await partitionsOf(kafka, topic))[0]));
   const [transactionalId, groupId] = [name, `${name}-transactional`];
   const coordinator = await kafka.coordinator("transaction", transactionalId);
