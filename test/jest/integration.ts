@@ -21,21 +21,10 @@ export const INTEGRATION: readonly string[] = [
 ];
 
 /**
- * The integration tests that `S=core` omits, so that `make ci` also finishes on a slow machine. They check single pages
- * of the console, the explorer's plants, and commands in the docs.
+ * The integration tests that `S=core` omits, so that `make ci` also finishes on a slow machine. They check the
+ * explorer's plants, and commands in the docs.
  */
 export const NIGHTLY_ONLY: readonly string[] = [
-  "test/console/backup.test.ts",
-  "test/console/demotion.test.ts",
-  "test/console/groups.test.ts",
-  "test/console/healing.test.ts",
-  "test/console/live.test.ts",
-  "test/console/mirrored-topics.test.ts",
-  "test/console/offline-partitions.test.ts",
-  "test/console/records.test.ts",
-  "test/console/schemas.test.ts",
-  "test/console/tiered-topics.test.ts",
-  "test/console/topics.test.ts",
   "test/e2e/backup-guide.test.ts",
   "test/e2e/recipes.test.ts",
   "test/explorer/plants.test.ts",

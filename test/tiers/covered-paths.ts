@@ -62,7 +62,6 @@ export const coveredPaths: Readonly<Record<string, readonly string[]>> = {
     "console/server/",
   ],
   integration: [
-    "console/",
     ...within("cli", "backup consume groups perf produce records schemas"),
     ...Object.values(PLANTS).map(({ file }) => file),
   ],
@@ -105,5 +104,6 @@ export const uncoveredPaths: Readonly<Record<string, readonly string[]>> = {
     ...within("cli", "access brokers completion console conventions damage profiles reassign"),
     ...within("cli", "set-aside store terminal tiering transactions verify"),
   ],
+  "the console's tests run in CI": ["console/*", ...within("console", "pod web")],
   "it only writes log lines, and its tests run in CI": ["broker/audit/"],
 };

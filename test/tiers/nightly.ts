@@ -100,7 +100,7 @@ const fixedParts: readonly Suite[] = [
   { name: "soak", needs: ["etcd"], steps: [{ target: "soak", variables: { MINUTES: 45 } }] },
   {
     name: "integration",
-    needs: ["chromium", "gcc"],
+    needs: ["gcc"],
     steps: [{ target: "test", variables: { T: NIGHTLY_ONLY.join(" ") } }],
   },
   { name: "releases", needs: [], steps: [...RELEASES.map(rollFrom), { target: "compat-listeners" }] },
