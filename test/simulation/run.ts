@@ -318,6 +318,8 @@ export class Run {
     this.#auditors.push(...ofGroups, ...this.#copiers.addAuditors(ofGroups.length > 0));
     this.#auditors.push(...(this.#schemas?.addAuditors() ?? []));
     let checkedMs = 0;
+    const untilMs = Math.max(this.#nowMs, healedMs) + HEALED_WITHIN_MS;
+    let orphanDueMs = 0;
     let why: string | null = "nothing was looked at";
     const isWhole = (): boolean => {
       if (this.#nowMs < checkedMs + 250) return false;
@@ -327,10 +329,13 @@ export class Run {
       why = this.#schemas?.notWhole() ?? this.#mirror?.notWhole() ?? notHealed(this.#facts, clients);
       why ??= this.#groups.notStable() ?? this.#copiers.notWhole(healedMs);
       why ??= this.#tiering?.notWhole(this.#backup?.namedKeys) ?? this.#backup?.notWhole() ?? null;
+      const orphan = why === null ? (this.#backup?.oldestOrphan() ?? null) : null;
+      if (orphan !== null) why = `the object ${orphan.key} of the backup is an orphan`;
+      // Only once everything else is whole may the run wait for the expiry of a backup's orphan.
+      if (orphan !== null && this.#nowMs <= untilMs) orphanDueMs = orphan.dueMs;
       return why === null && this.#nowMs >= this.#least.runMs;
     };
-    const untilMs = Math.max(this.#nowMs, healedMs) + HEALED_WITHIN_MS;
-    this.#until(() => isWhole() || this.#nowMs > untilMs, goOn);
+    this.#until(() => isWhole() || this.#nowMs > Math.max(untilMs, orphanDueMs), goOn);
     if (!goOn()) return;
     if (why !== null)
       return this.#facts.fail(0, `not whole ${Math.round(this.#nowMs - healedMs)} ms after the last fault: ${why}`);

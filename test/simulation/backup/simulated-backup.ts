@@ -32,6 +32,8 @@ import { restoreTopic } from "./topic-restore.ts";
 const VERIFIED_SHARE = 0.2;
 /** Of the restores of a run, the last ones start from a bucket that has lost objects. */
 const RESTORES_AFTER_LOSSES = 2;
+/** The deadline of docs/how-to/erasure.md. Of its further ten minutes, only the time between two passes is allowed. */
+const ERASURE_WINDOWS = 3 + 1 / 8;
 /** The key of the API with which the backup coordinator takes end offsets. */
 const BACKUP_API_KEY = 32_005;
 
@@ -161,7 +163,7 @@ export class SimulatedBackup {
     };
   }
 
-  /** Null once a complete restore point covers everything, and the backup has no orphans. */
+  /** Null once a complete restore point covers everything. */
   notWhole(): string | null {
     const { facts } = this.#cluster.oracle;
     const generation = [...facts.backupGenerations].at(-1);
@@ -176,11 +178,21 @@ export class SimulatedBackup {
       const ageMs = WALL_START_MS + facts.nowMs - newest.point.timeMs;
       return `${name} is backed up to ${entry?.endOffset} of ${leaderEnd}, by a restore point of ${ageMs} ms ago`;
     }
+    return null;
+  }
+
+  /** The oldest object that no restore point or pin names, and the simulated time by which expiry must delete it. */
+  oldestOrphan(): { readonly key: string; readonly dueMs: number } | null {
+    const generation = [...this.#cluster.oracle.facts.backupGenerations].at(-1);
     const named = this.namedKeys;
-    const isOrphan = (key: string): boolean =>
-      key.includes(`/${generation}/`) && !named.has(key) && !this.#history.points.has(key);
-    const orphan = this.#store.objects.keys().find(isOrphan);
-    return orphan === undefined ? null : `the object ${orphan} of the backup is an orphan`;
+    const orphans = [...this.#store.objects].filter(
+      ([key]) => key.includes(`/${generation}/`) && !named.has(key) && !this.#history.points.has(key),
+    );
+    const [oldest] = orphans.sort(([, one], [, other]) => one.modifiedMs - other.modifiedMs);
+    if (oldest === undefined) return null;
+    const [key, { modifiedMs }] = oldest;
+    const { windowMs } = this.#setting.plan.backup!.options.settings;
+    return { key, dueMs: modifiedMs - WALL_START_MS + ERASURE_WINDOWS * windowMs };
   }
 
   /** After the run: checks all restore points, verifies some, and restores a few. */
