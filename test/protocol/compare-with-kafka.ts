@@ -53,6 +53,11 @@ const ownFields: ReadonlySet<string> = new Set([
   "WriteTxnMarkersRequest.markers.topics.stamp 10000",
   "WriteTxnMarkersResponse.markers.topics.partitions.position 10000",
   "ReadShareGroupStateResponse.results.partitions.writerEpoch 10000",
+  "OffsetCommitRequest.stamp 10000",
+  "InitializeShareGroupStateRequest.topics.partitions.stamp 10000",
+  "ReadShareGroupStateResponse.results.partitions.stateVersion 10001",
+  "WriteShareGroupStateRequest.topics.partitions.stateVersion 10001",
+  "DeleteShareGroupStateRequest.topics.partitions.stamp 10000",
 ]);
 
 /** Ours, flattened for one version. */
