@@ -7,6 +7,7 @@ import { isDisturbed, missingStep } from "./plan.ts";
 import { publishedPart, regionsOf, RESULT_FILE } from "./publish.ts";
 import { METHOD, type Result, type Round, type Subject, type SystemName } from "./result.ts";
 import { type Criterion, highestRateOf } from "./search.ts";
+import { capacityTable } from "./table.ts";
 
 const cpu = { broker: 1, client: 0.5, brokerIdle: 0, clientIdle: 0.5, steal: 0, foreign: 0, parked: 0, jit: 0 };
 const SUBJECT: Subject = { system: "tidemark", brokers: 1, client: "franz-go" };
@@ -65,6 +66,12 @@ test("the search ends for a system that sustains nothing", () => {
   expect(highestRateOf(measured(1, { estimate: 5000, criterion: UNLIMITED }), UNLIMITED)?.rate).toBe(0);
   expect(highestRateOf(measured(20_000, { lasting: 1 }), METHOD)?.rate).toBe(0);
   expect(measured(1).map(({ purpose }) => purpose)).not.toContain("search");
+});
+
+test("--overload reports the delivered rate of a system that misses the limit for p99 at every fixed rate", () => {
+  const fixedRates = measured(500);
+  const overload: Round = { ...fixedRates[0]!, purpose: "overload", deliveredRate: 7000 };
+  expect(capacityTable(resultOf([overload, ...fixedRates]))).toContain("| 7,000 under overload |");
 });
 
 test.each(["steal", "foreign", "jit"])("%s time disturbs a round, unless a search sustained its rate", (cause) => {

@@ -40,7 +40,11 @@ function describeRate({ rate, isClientLimited }: HighestRate, { p99MaxMs }: Crit
 function rateCell(rounds: readonly Round[], criterion: Criterion): string {
   const highest = highestRateOf(rounds, criterion);
   const { search = [], confirmation = [], overload = [] } = Object.groupBy(rounds, ({ purpose }) => purpose);
-  if (highest !== undefined) return marked(describeRate(highest, criterion), [...search, ...confirmation]);
+  // With `--overload` there is no search, although a failed fixed rate can bound the highest rate.
+  const hasOnlyOverload = overload.length > 0 && search.length === 0;
+  if (highest !== undefined && !hasOnlyOverload) {
+    return marked(describeRate(highest, criterion), [...search, ...confirmation]);
+  }
   if (overload.length === 0) return "–";
   return marked(`${digits(medianOf(overload, ({ deliveredRate }) => deliveredRate))} under overload`, overload);
 }
