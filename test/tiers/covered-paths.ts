@@ -57,7 +57,7 @@ export const coveredPaths: Readonly<Record<string, readonly string[]>> = {
   explorer: ["broker/replication/", "common/contract/*", ...within("controller", "machine recovery")],
   soak: [
     ...COORDINATORS,
-    ...within("broker", "client-state fetch-sessions lag quotas server tasks"),
+    ...within("broker", "client-state control fetch-sessions lag quotas replication server tasks"),
     ...within("operator", "adapters hosting"),
     "console/server/",
   ],
@@ -68,8 +68,8 @@ export const coveredPaths: Readonly<Record<string, readonly string[]>> = {
   releases: [
     ...STORAGE,
     ...COORDINATORS,
-    ...within("broker", "backup control registry remote replication/transport"),
-    ...within("controller", "machine sessions store"),
+    ...within("broker", "backup control registry remote replication/mirror replication/transport"),
+    ...within("controller", "demotion machine sessions store"),
     ...within("operator", "adapters reconcilers/cluster/listeners"),
     "common/contract/",
   ],
