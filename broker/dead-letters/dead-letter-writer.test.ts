@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
+import { Meter } from "../quotas/meter.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { Offset, PartitionEpoch } from "#base/ids.ts";
 import {
@@ -312,6 +313,14 @@ describe("the permissions of the principal who named the topic", () => {
       scene.broker.apply({ quotas: [{ entity: { user: "ann" }, values: { producer_byte_rate: 1_000_000 } }] });
       await scene.pass(RETRIES_MS);
       expect([scene.offsets.length, scene.waiting]).toEqual([101, []]);
+    });
+
+    test("which the principal's producers cannot keep from the letters for ever", async () => {
+      await scene.reject(["next"]);
+      const producer = new Meter(scene.broker.context.quotas, { user: "ann", clientId: "producer" });
+      producer.add("producer_byte_rate", 1_000_000);
+      for (let passedMs = 0; passedMs < 300_000; passedMs += RETRIES_MS) await scene.pass(RETRIES_MS);
+      expect([scene.offsets.length, producer.waitMs("producer_byte_rate") > 0]).toEqual([101, true]);
     });
 
     test("which delays no record once the topic is unset", async () => {

@@ -2,6 +2,7 @@ import { backoffMs } from "#base/backoff.ts";
 import { combinedWaits, type DeadLetterCause, type WaitingDeadLetters } from "#contract/dead-letters.ts";
 import type { BrokerContext } from "../context/context.ts";
 import type { DeadLetterSource, LetterWriter } from "../groups/share/delivery/dead-letter-queue.ts";
+import type { Throttles } from "./author.ts";
 import type { Obstacle } from "./destination.ts";
 import { writeLetters } from "./write-letters.ts";
 
@@ -30,6 +31,7 @@ export class DeadLetterWriter implements LetterWriter {
   readonly #due = new Map<string, Set<DeadLetterSource>>();
   /** The topic that each lane writes to; null while the lane is free. */
   readonly #lanes: (string | null)[] = Array.from({ length: LANES }, () => null);
+  readonly #throttles: Throttles = new Map();
   #isStopped = false;
 
   constructor(broker: BrokerContext, onBug: (error: unknown) => void) {
@@ -83,12 +85,11 @@ export class DeadLetterWriter implements LetterWriter {
   }
 
   async #write(source: DeadLetterSource, lane: number): Promise<void> {
-    const outcome = await writeLetters(this.#broker, source, `dead-letters-${lane}`).catch(
-      (error: unknown): Obstacle => {
-        this.#onBug(error);
-        return { cause: "WriteFailed", detail: String(error) };
-      },
-    );
+    const options = { lane: `dead-letters-${lane}`, throttles: this.#throttles };
+    const outcome = await writeLetters(this.#broker, source, options).catch((error: unknown): Obstacle => {
+      this.#onBug(error);
+      return { cause: "WriteFailed", detail: String(error) };
+    });
     this.#lanes[lane] = null;
     if (typeof outcome === "number") {
       this.writtenCount += outcome;

@@ -1,7 +1,7 @@
 import type { TopicRow } from "#contract/rows.ts";
 import type { BrokerContext } from "../context/context.ts";
 import type { DeadLetterSource } from "../groups/share/delivery/dead-letter-queue.ts";
-import { Author } from "./author.ts";
+import { Author, type Throttles } from "./author.ts";
 import { copyContents } from "./copy-contents.ts";
 import { createDestination, findDestination, type Obstacle } from "./destination.ts";
 import { LetterBatch } from "./letter-batch.ts";
@@ -24,7 +24,7 @@ interface Attempt {
 export async function writeLetters(
   broker: BrokerContext,
   source: DeadLetterSource,
-  lane: string,
+  { lane, throttles }: { readonly lane: string; readonly throttles: Throttles },
 ): Promise<number | Obstacle> {
   const { group, topicId } = source.key;
   const { shareDeadLetterTopic: name, shareDeadLetterCopyEnable } = broker.groupConfig(group);
@@ -35,11 +35,11 @@ export async function writeLetters(
     source.archive(source.awaitingLetters);
     return 0;
   }
-  const author = new Author(broker, group);
+  const author = new Author(broker, group, throttles);
   const topic = findDestination(broker, name, author);
   if ("cause" in topic)
     return topic.cause === "TopicMissing" ? ((await createDestination(broker, name, author)) ?? 0) : topic;
-  if (author.exceedsProducerQuota) return { cause: "QuotaExceeded" };
+  if (author.isThrottled) return { cause: "QuotaExceeded" };
   const copies = shareDeadLetterCopyEnable && author.may("READ", sourceTopic);
   return writeBatch(broker, { author, source, sourceTopic, topic, lane, copies, lettersMax: LETTERS_MAX });
 }
@@ -62,7 +62,7 @@ async function writeBatch(broker: BrokerContext, attempt: Attempt): Promise<numb
   const obstacle = await produceLetters(broker, { topic, partition: partition % topic.partitionCount, records, lane });
   if (obstacle === null) {
     source.archive(letters.ranges);
-    author.newQuotaCharge()?.produced(records.length);
+    author.onProduced(records.length);
     return letters.count;
   }
   // The topic's `compression.type` can enlarge a batch of incompressible records.
