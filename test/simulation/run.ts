@@ -331,7 +331,7 @@ export class Run {
       why ??= this.#tiering?.notWhole(this.#backup?.namedKeys) ?? this.#backup?.notWhole() ?? null;
       const orphan = why === null ? (this.#backup?.oldestOrphan() ?? null) : null;
       if (orphan !== null) why = `the object ${orphan.key} of the backup is an orphan`;
-      // Only once everything else is whole may the run wait for the expiry of a backup's orphan.
+      // The run is extended only if an orphan of the backup was all that remained within the usual time.
       if (orphan !== null && this.#nowMs <= untilMs) orphanDueMs = orphan.dueMs;
       return why === null && this.#nowMs >= this.#least.runMs;
     };
