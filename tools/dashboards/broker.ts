@@ -288,7 +288,7 @@ const resources = [
     unit: "bytes",
     lines: [
       { query: `sum by (pod) (tidemark_log_bytes${b})`, legend: "{{pod}}" },
-      { query: `sum by (pod) (tidemark_wal_size_bytes${b}) > 0`, legend: "{{pod}} WAL" },
+      { query: `sum by (pod) (tidemark_wal_size_bytes${b})`, legend: "{{pod}} WAL" },
     ],
   }),
 ];

@@ -36,6 +36,7 @@ const ABSENT = Object.values({
   ],
   controllerThread: ["controller_heap_"],
   consumerGroup: ["group_lag_records"],
+  blockedDeadLetters: ["share_waiting_dead_letters"],
 }).flat();
 const isAbsent = (metric: string): boolean => ABSENT.some((prefix) => metric.startsWith(`tidemark_${prefix}`));
 const readsAbsent = (query: string): boolean => metricsIn(query).some(isAbsent);
