@@ -1,6 +1,5 @@
 import { randomBytes } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
-import { Meter } from "../quotas/meter.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { Offset, PartitionEpoch } from "#base/ids.ts";
 import {
@@ -11,6 +10,7 @@ import {
 } from "#contract/keys/dead-letter-keys.ts";
 import { BATCH_HEADER_BYTES } from "#protocol/records/record-batch.ts";
 import { acknowledgeTypes } from "../groups/share/delivery/share-partition-state.ts";
+import { Meter } from "../quotas/meter.ts";
 import { idOf } from "../testing/test-broker.ts";
 import { KEY, LetterScene, OPT_IN } from "./testing/letter-scene.ts";
 
