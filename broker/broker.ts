@@ -295,7 +295,9 @@ export class Broker {
     else if (directive.type === "flushBackup") void this.#running?.backup?.onFlushRequest(directive);
     else if (directive.type === "skipDamaged") this.#running?.repair.onSkip(directive);
     else if (directive.type === "queryLogEnds" && directive.extendFrom !== undefined) {
-      void this.#running?.repair.extendLogs(directive).then(() => this.#running?.replicas.onDirective(directive));
+      void this.#running?.repair.extendLogs(directive).then((mayRespond) => {
+        if (mayRespond) this.#running?.replicas.onDirective(directive);
+      });
     } else this.#running?.replicas.onDirective(directive);
   }
 

@@ -280,3 +280,11 @@ test("records that a leader appends during an extension are not logged as set-as
   await extension;
   expect([cluster.replica(1).log.logEnd, logged]).toEqual([5, []]);
 });
+
+test("a broker that is shutting down does not report an extension as finished", async () => {
+  const { cluster, services } = await Brokers.start();
+  const extend = () => services.get(1)!.extendLogs({ type: "queryLogEnds", query: 1, partitions: [cluster.row] });
+  expect(await extend()).toBe(true);
+  services.get(1)!.stop();
+  expect(await extend()).toBe(false);
+});

@@ -131,8 +131,16 @@ export class RepairService implements Service {
     job.task.retryNow();
   }
 
-  /** Handles `extendFrom`. Never rejects: the election proceeds with the log as it is. */
-  async extendLogs({ partitions, extendFrom = [] }: QueryLogEnds): Promise<void> {
+  /**
+   * Handles `extendFrom`. Never rejects: the election proceeds with the log as it is. Resolves to false if the broker is
+   * shutting down. It must then not respond, or the election would discard the batches that it has not fetched.
+   */
+  async extendLogs(query: QueryLogEnds): Promise<boolean> {
+    await this.#extendLogs(query);
+    return this.#state !== "stopped";
+  }
+
+  async #extendLogs({ partitions, extendFrom = [] }: QueryLogEnds): Promise<void> {
     for (const { topicId, partition } of partitions) {
       const replica = this.#host.replicas.get(topicId, partition);
       if (replica === undefined) continue;
