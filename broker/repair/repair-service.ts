@@ -132,8 +132,8 @@ export class RepairService implements Service {
   }
 
   /**
-   * Handles `extendFrom`. Never rejects: the election proceeds with the log as it is. Resolves to false if the broker is
-   * shutting down. It must then not respond, or the election would discard the batches that it has not fetched.
+   * Handles `extendFrom`. Never rejects: the election proceeds with the log as it is. Resolves to false if the broker
+   * is shutting down. It must then not respond, or the election would discard the batches that it has not fetched.
    */
   async extendLogs(query: QueryLogEnds): Promise<boolean> {
     await this.#extendLogs(query);
