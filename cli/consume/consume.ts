@@ -83,7 +83,7 @@ class Printer {
   #lastPrint = Promise.resolve(0);
   records = 0;
   bytes = 0;
-  /** How many there are to print; null when nobody knows. */
+  /** The number of records to print; null if it is unknown. */
   total: number | null = null;
   /** Why the next record cannot be decoded. It is reported after a group has committed the printed records. */
   failure: TidemarkError | null = null;

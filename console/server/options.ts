@@ -41,7 +41,7 @@ export interface ConsoleOptions {
   /** With `registry`, the OIDC issuer and the brokers' advertised addresses, all that the console connects to. */
   readonly access: BrokerAccess;
   readonly authentication: Authentication;
-  /** Returns the credentials that sample history while nobody looks. Null: history is sampled only for open pages. */
+  /** Returns the credentials that sample history while no page is open. Null: only open pages are sampled. */
   readonly sampler: (() => ClientSecurity) | null;
   readonly registry: RegistrySettings | null;
   readonly isReadOnly: boolean;

@@ -198,7 +198,7 @@ export class Run {
     return this.#scheduler.nowUs / 1000;
   }
 
-  /** An error came up that no event of a process threw: a promise was rejected and nobody looked. */
+  /** Handles an unhandled promise rejection, which no event of a process has thrown. */
   onUnhandled(error: unknown): void {
     const owner = (this.#backup?.scheduler ?? this.#scheduler).current;
     if (owner === null) this.#cluster.bugs.push({ process: "the world", error, atMs: this.#nowMs });

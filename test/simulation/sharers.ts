@@ -98,7 +98,7 @@ export class SimulatedSharers {
     }
   }
 
-  /** Where records have yet to be accepted, rejected or given up, once nobody writes any more; null: nowhere. */
+  /** After producers have stopped: where records are not yet accepted, rejected or archived. Null if nowhere. */
   notIdle(): string | null {
     const { facts } = this.#cluster.oracle;
     const topic = [...facts.topics.values()].find(({ name }) => name === this.#topic.name);
