@@ -1,6 +1,6 @@
 # Nine brokers on three nodes of four cores, in three zones: one broker uses about one core.
 # Needs `rbac.nodes: true` and `rbac.lostVolumes: true` in the chart's values, and a StorageClass `fast`.
-# docs/how-to/sizing.md explains the numbers.
+# Sized for 100 MB/s in large batches, two consumer groups and one day of retention: docs/how-to/sizing.md.
 # Clients must use TLS and authenticate: see docs/how-to/security.md.
 apiVersion: tidemark.dev/v1alpha1
 kind: Cluster
@@ -20,7 +20,7 @@ spec:
       maxSkew: 3
       whenUnsatisfiable: DoNotSchedule
   storage:
-    size: 500Gi
+    size: 3400Gi
     storageClass: fast
     # Ten minutes after a Node with local volumes is deleted, its brokers restart empty on a new node, one at a time.
     replaceLostVolumes: true
@@ -67,4 +67,5 @@ spec:
   deletionPolicy: Retain
   config:
     min.insync.replicas: 2
-    retention.ms: 259200000
+    # One day. The volumes above hold no more at 100 MB/s.
+    retention.ms: 86400000

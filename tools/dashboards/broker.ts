@@ -234,6 +234,18 @@ const http = [
 
 const resources = [
   graph({
+    title: "Saturation: event loop delay, mean",
+    description: "Rises near the capacity of the broker's core. See docs/how-to/sizing.md.",
+    unit: "s",
+    lines: [
+      {
+        query: `sum by (pod) (rate(tidemark_event_loop_delay_seconds_sum${b}[$__rate_interval]))
+          / sum by (pod) (rate(tidemark_event_loop_delay_seconds_count${b}[$__rate_interval]))`,
+        legend: "{{pod}}",
+      },
+    ],
+  }),
+  graph({
     title: "Event loop delay, p99",
     description: "How late timers fire. All work on the broker is delayed by this time.",
     unit: "s",
@@ -264,7 +276,7 @@ const resources = [
   }),
   graph({
     title: "CPU",
-    description: "CPU cores in use.",
+    description: "CPU cores in use. A broker can use most of its core long before it is saturated.",
     lines: [{ query: `sum by (pod) (rate(process_cpu_seconds_total${b}[$__rate_interval]))`, legend: "{{pod}}" }],
   }),
   graph({

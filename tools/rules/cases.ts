@@ -1,10 +1,12 @@
 import { broker, type Case, cluster, controller, managed, other } from "./case.ts";
 import { degradationCases } from "./degradation-cases.ts";
+import { eventLoopCases } from "./event-loop-cases.ts";
 
 const electedUncleanly = "tidemark_controller_partitions_elected_uncleanly";
 
 export const cases: readonly Case[] = [
   ...degradationCases,
+  ...eventLoopCases,
   {
     alert: "TidemarkPartitionsOffline",
     series: { [`tidemark_controller_partitions_offline{${controller}}`]: "3x5 0x10" },
@@ -347,18 +349,6 @@ export const cases: readonly Case[] = [
     waitsAtMinute: 0,
     firesAtMinute: 2,
     clearAtMinute: 8,
-    labels: { ...cluster, pod: "log-broker-0" },
-  },
-  {
-    alert: "TidemarkEventLoopBlocked",
-    series: {
-      [`tidemark_event_loop_delay_seconds_bucket{${broker},le="0.25"}`]: "0x20 600+600x20",
-      [`tidemark_event_loop_delay_seconds_bucket{${broker},le="0.5"}`]: "0+600x20 12600+600x20",
-      [`tidemark_event_loop_delay_seconds_bucket{${broker},le="+Inf"}`]: "0+600x20 12600+600x20",
-    },
-    waitsAtMinute: 8,
-    firesAtMinute: 15,
-    clearAtMinute: 35,
     labels: { ...cluster, pod: "log-broker-0" },
   },
   {

@@ -367,6 +367,18 @@ groups:
           summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: {{ $labels.pod }} has {{ $value | humanizePercentage }} of its inodes free'
           description: 'Writes are rejected before the inodes run out, even if the disk has free bytes.'
           runbook_url: RUNBOOKS/tidemark-inodes-low.md
+      - alert: TidemarkBrokerSaturated
+        expr: |-
+          sum by (namespace, tidemark_cluster, pod) (rate(tidemark_event_loop_delay_seconds_sum{tidemark_cluster!=""}[5m]))
+            / sum by (namespace, tidemark_cluster, pod) (rate(tidemark_event_loop_delay_seconds_count{tidemark_cluster!=""}[5m])) > 0.002
+            and sum by (namespace, tidemark_cluster, pod) (rate(process_cpu_seconds_total{tidemark_cluster!=""}[5m])) > 0.5
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: {{ $labels.pod }} is saturated'
+          description: 'The mean event loop delay is {{ $value | humanizeDuration }}: the broker has little spare capacity.'
+          runbook_url: RUNBOOKS/tidemark-broker-saturated.md
       - alert: TidemarkEventLoopBlocked
         expr: |-
           histogram_quantile(0.99, sum by (namespace, tidemark_cluster, pod, le) (rate(tidemark_event_loop_delay_seconds_bucket[5m]))) > 0.25
