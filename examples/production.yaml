@@ -1,6 +1,7 @@
 # Nine brokers on three nodes of four cores, in three zones: one broker uses about one core.
 # Needs `rbac.nodes: true` and `rbac.lostVolumes: true` in the chart's values, and a StorageClass `fast`.
 # Sized for 100 MB/s in large batches, two consumer groups and one day of retention: docs/how-to/sizing.md.
+# That estimate omits the cost of syncing, which this file turns on: confirm it with a load test.
 # Clients must use TLS and authenticate: see docs/how-to/security.md.
 apiVersion: tidemark.dev/v1alpha1
 kind: Cluster
@@ -67,5 +68,5 @@ spec:
   deletionPolicy: Retain
   config:
     min.insync.replicas: 2
-    # One day. The volumes above hold no more at 100 MB/s.
+    # One day; the default is seven. At 100 MB/s in total, the volumes hold no more, so set it for every busy topic.
     retention.ms: 86400000
