@@ -445,3 +445,37 @@ test("a running broker rewrites a damaged file", async () => {
   expect(await folder.repairFiles()).toMatchObject([{ file: LOG_STARTS }]);
   expect(await folder.repairFiles()).toEqual([]);
 });
+
+describe("the last deleted record", () => {
+  const lastDeleted = { epoch: leaderEpoch(0), endOffset: offset(INTACT.start) };
+
+  async function checkpointed(): Promise<Directory> {
+    const directory = await Directory.written();
+    const { logs, stored } = await directory.start();
+    const start = { toStore: offset(INTACT.start), isConfirmed: true, lastDeleted };
+    await logs.checkpoint([{ ...stored[0]!, start }]);
+    return directory;
+  }
+
+  const foundIn = async (directory: Directory) => (await directory.start()).stored.map((one) => one.lastDeleted);
+
+  test("outlasts a power loss and further restarts", async () => {
+    const directory = await checkpointed();
+    directory.disk.crash({ losesPageCache: true });
+    await directory.start();
+    expect(await foundIn(directory)).toEqual([lastDeleted, undefined]);
+  });
+
+  test("is unknown after damage to its line, which costs nothing else", async () => {
+    const directory = await checkpointed();
+    await directory.edit("checkpoints", '["t-0",0,2]', '["t-0",1,2]');
+    const { stored, found } = await directory.start();
+    expect([stored[0]!.lastDeleted, found]).toEqual([undefined, [INTACT, INTACT]]);
+  });
+
+  test("is unknown after version 0.1.0 has run", async () => {
+    const directory = await checkpointed();
+    await directory.runOlderVersion();
+    expect(await foundIn(directory)).toEqual([undefined, undefined]);
+  });
+});

@@ -272,8 +272,8 @@ export class LogFolders implements LogStore {
         highWatermark: promised,
       });
     }
-    const { highWatermark, missingEnd, isStartConfirmed } = opened;
-    return { topic, topicId, partition, log, highWatermark, missingEnd, isDamaged, isStartConfirmed };
+    const { highWatermark, missingEnd, isStartConfirmed, lastDeleted } = opened;
+    return { topic, topicId, partition, log, highWatermark, missingEnd, isDamaged, isStartConfirmed, lastDeleted };
   }
 
   #forgetFailure(folder: string): void {
@@ -383,6 +383,7 @@ export class LogFolders implements LogStore {
         cleanedEnd: log.compaction.cleanedEnd,
         isVerified: true,
         isStartConfirmed: start?.isConfirmed ?? true,
+        lastDeleted: start?.lastDeleted,
       };
       return [log.folder, checkpoint] as const;
     });

@@ -1,5 +1,6 @@
-import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, describe, expect, jest, test } from "@jest/globals";
 import { brokerId, controllerEpoch, leaderEpoch, offset } from "#base/ids.ts";
+import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { TestCluster } from "./testing/test-cluster.ts";
 
 let cluster: TestCluster;
@@ -89,4 +90,45 @@ test("an awaited replica reports the log with which it returned, also after it h
     { ends: [{ logEnd: 6, returned: elected }] },
     { ends: [{ logEnd: 6, returned: undefined }] },
   ]);
+});
+
+describe("after a deletion, a replica", () => {
+  const lastDeleted = { epoch: leaderEpoch(1), endOffset: offset(3) };
+
+  beforeEach(async () => {
+    cluster.replica(1).start.confirm(offset(3));
+    await cluster.clock.advance(100);
+  });
+
+  function reportOf(id: number) {
+    cluster.manager(id).onDirective({ type: "queryLogEnds", query: 1, partitions: [cluster.row] });
+    const { message } = cluster.said.at(-1)!;
+    return message.type === "logEnds" ? message.ends[0] : undefined;
+  }
+
+  test.each([1, 2])("on broker %i reports the last deleted record, also without its segment", async (id) => {
+    await cluster.replica(id).log.removeSegmentsBelow(offset(3));
+    expect([cluster.log(id).copyStart, reportOf(id)]).toMatchObject([3, { logStart: 3, lastDeleted }]);
+  });
+
+  test("learns that record from the leader when its log starts over at the leader's log start", async () => {
+    await cluster.replica(1).log.removeSegmentsBelow(offset(3));
+    await cluster.kill(2);
+    await cluster.log(2).resetTo(offset(0));
+    await cluster.elect(1, [1, 3]);
+    await cluster.startBroker(2);
+    await cluster.clock.advance(1000);
+    expect([cluster.log(2).copyStart, reportOf(2)]).toMatchObject([3, { logStart: 3, logEnd: 5, lastDeleted }]);
+  });
+
+  test("forgets that record when its log starts over without the leader's", async () => {
+    await cluster.elect(-1, []);
+    await cluster.replica(2).start.resetLog(offset(3));
+    expect(reportOf(2)).toMatchObject({ logEnd: 3, lastDeleted: undefined });
+  });
+
+  test("of an internal topic does not report that record", () => {
+    Object.assign(cluster.replica(2), { topic: OFFSETS_TOPIC });
+    expect(reportOf(2)).not.toHaveProperty("lastDeleted");
+  });
 });

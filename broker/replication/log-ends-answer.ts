@@ -1,12 +1,17 @@
 import { type BrokerId, FIRST_OFFSET, NO_BROKER, NO_EPOCH, type TopicId } from "#base/ids.ts";
 import type { LogEnds, QueryLogEnds } from "#contract/control.ts";
 import { COMPARISON_FEATURE } from "#contract/features.ts";
+import { isInternalTopic } from "#contract/internal-topics.ts";
+import type { LogTail } from "#contract/log-tail.ts";
 import { awaitedReplicas } from "#contract/replica-standing.ts";
 import type { ClusterView, ControllerLink } from "./cluster-view.ts";
 import type { RecordKeeper } from "./follower/record-keeper.ts";
-import { logTailOf } from "./log-tail.ts";
+import { firstEpochsOf, logTailOf } from "./log-tail.ts";
 import type { Replica } from "./replica.ts";
 import { returnedLogOf } from "./returned-logs.ts";
+
+/** The most `firstEpochs` of one log, and of one response, which must fit into a line of the control stream. */
+const FIRST_EPOCHS_MAX = { log: 32, response: 100_000 };
 
 interface AskedBroker {
   readonly me: BrokerId;
@@ -18,6 +23,7 @@ interface AskedBroker {
 
 /** The response to a controller that compares logs. */
 export function logEndsOf(broker: AskedBroker, query: QueryLogEnds): LogEnds {
+  const countMax = Math.min(FIRST_EPOCHS_MAX.log, Math.floor(FIRST_EPOCHS_MAX.response / query.partitions.length));
   const ends = query.partitions.flatMap(({ topicId, partition }): LogEnds["ends"] => {
     const replica = broker.get(topicId, partition);
     const row = broker.cluster.partition(topicId, partition);
@@ -29,7 +35,8 @@ export function logEndsOf(broker: AskedBroker, query: QueryLogEnds): LogEnds {
       const { missingEnd, start } = replica;
       const strandedEnd = broker.keeper.pending.endOf(replica);
       const tail = { ...logTailOf(replica), missingEnd, strandedEnd, logStart: start.propagated };
-      return [{ topicId, partition, ...tail, returned: returnedLogOf(replica) }];
+      const lineage = lineageOf(replica, { tail, countMax });
+      return [{ topicId, partition, ...tail, ...lineage, returned: returnedLogOf(replica) }];
     }
     // A directory that cannot be opened may hold committed records, so it counts like a broker that is down.
     const empty = { topicId, partition, lastEpoch: NO_EPOCH, logEnd: FIRST_OFFSET };
@@ -39,4 +46,14 @@ export function logEndsOf(broker: AskedBroker, query: QueryLogEnds): LogEnds {
     return isAwaited ? [] : [empty];
   });
   return { type: "logEnds", query: query.query, ends };
+}
+
+/** What shows whether one log contains the records that another log has deleted. */
+function lineageOf(
+  { topic, log, start }: Replica,
+  options: { tail: LogTail; countMax: number },
+): Pick<LogTail, "lastDeleted" | "firstEpochs"> {
+  // A coordinator deletes records after it has appended them again. A log without those copies must keep them.
+  if (isInternalTopic(topic)) return {};
+  return { lastDeleted: start.lastDeleted, firstEpochs: firstEpochsOf(log, options) };
 }

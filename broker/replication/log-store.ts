@@ -1,4 +1,5 @@
 import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
+import type { EpochEnd } from "#contract/log-tail.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { LogConfig } from "../storage/log-config.ts";
@@ -18,6 +19,8 @@ export interface StoredPartition {
   readonly isDamaged: boolean;
   /** False if the log start was inferred or has no checksum; see ReplicaStart. Omitted: true. */
   readonly isStartConfirmed?: boolean;
+  /** See `LogTail.lastDeleted`. */
+  readonly lastDeleted?: EpochEnd | undefined;
 }
 
 /** Names a partition's folder before it is opened. */
@@ -46,6 +49,7 @@ export function isRedundant(row: PartitionRow | undefined, broker: BrokerId): bo
 export interface CheckpointedStart {
   readonly toStore: Offset;
   readonly isConfirmed: boolean;
+  readonly lastDeleted?: EpochEnd | undefined;
 }
 
 /** What checkpoints are written from. */

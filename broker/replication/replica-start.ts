@@ -1,9 +1,11 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { FIRST_OFFSET, higherOffset, lowerOffset, NO_OFFSET, type Offset } from "#base/ids.ts";
+import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, NO_OFFSET, type Offset } from "#base/ids.ts";
+import type { EpochEnd } from "#contract/log-tail.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import type { Leadership } from "./leader/leadership.ts";
+import { lastDeletedAfterTruncation, recordBefore } from "./last-deleted.ts";
 import { historyStart } from "./log-history.ts";
-import type { CheckpointedStart } from "./log-store.ts";
+import type { CheckpointedStart, StoredPartition } from "./log-store.ts";
 import type { DeletionDone } from "./leader/record-deletion.ts";
 import { SavedStart } from "./saved-start.ts";
 
@@ -45,12 +47,20 @@ export class ReplicaStart implements CheckpointedStart {
   /** The log start that recovery found. */
   readonly #recovered: Offset;
   #confirmed: Offset;
+  #lastDeleted: EpochEnd | undefined;
 
-  constructor(replica: StartedReplica, { isConfirmed }: { isConfirmed: boolean }) {
+  constructor(replica: StartedReplica, stored: Pick<StoredPartition, "isStartConfirmed" | "lastDeleted">) {
+    const { isStartConfirmed = true, lastDeleted } = stored;
     this.#replica = replica;
     this.#saved = new SavedStart(replica.log);
     this.#recovered = replica.log.logStart;
-    this.#confirmed = isConfirmed ? replica.log.logStart : FIRST_OFFSET;
+    this.#confirmed = isStartConfirmed ? replica.log.logStart : FIRST_OFFSET;
+    this.#lastDeleted = lastDeleted;
+  }
+
+  /** See `LogTail.lastDeleted`. It outlasts the record's segment, because it is checkpointed with the log start. */
+  get lastDeleted(): EpochEnd | undefined {
+    return this.#lastDeleted;
   }
 
   /** The records below this offset are known to be deleted. At most the log start. */
@@ -114,7 +124,10 @@ export class ReplicaStart implements CheckpointedStart {
   advance(offset: Offset): boolean {
     const { log } = this.#replica;
     const isHigher = offset > log.logStart;
-    if (isHigher) log.advanceLogStart(offset);
+    if (isHigher) {
+      this.#lastDeleted = recordBefore(log, offset);
+      log.advanceLogStart(offset);
+    }
     this.#confirmed = higherOffset(this.#confirmed, lowerOffset(offset, log.logStart));
     return isHigher;
   }
@@ -166,11 +179,16 @@ export class ReplicaStart implements CheckpointedStart {
     this.deleteRecords(offset, { timeoutMs: CONFIRMED_TIMEOUT_MS }, () => undefined);
   }
 
-  /** Empties the log; its next record gets `offset`. See PartitionLog.resetTo for what a crash leaves. */
-  async resetLog(offset: Offset): Promise<void> {
+  /**
+   * Empties the log; its next record gets `offset`. See PartitionLog.resetTo for what a crash leaves.
+   * @param deletedEpoch  of the leader's deleted records below `offset`.
+   */
+  async resetLog(offset: Offset, deletedEpoch?: LeaderEpoch): Promise<void> {
     const { log } = this.#replica;
     const isHigher = offset > historyStart(log);
+    this.#lastDeleted = undefined;
     await log.resetTo(offset);
+    if (deletedEpoch !== undefined) this.#lastDeleted = { epoch: deletedEpoch, endOffset: offset };
     // Until the log start is stored, only the leader epochs show recovery that no first segment is missing. The log
     // start is not stored earlier, because a restart would treat the old records below it as committed.
     if (isHigher) await this.#replica.checkpoint();
@@ -178,7 +196,9 @@ export class ReplicaStart implements CheckpointedStart {
 
   /** The log was truncated, perhaps below its start. */
   onTruncation(): void {
+    const { log } = this.#replica;
     this.#saved.cut();
-    this.#confirmed = lowerOffset(this.#confirmed, this.#replica.log.logStart);
+    this.#confirmed = lowerOffset(this.#confirmed, log.logStart);
+    this.#lastDeleted = lastDeletedAfterTruncation(log, this.#lastDeleted);
   }
 }

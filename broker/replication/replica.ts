@@ -106,7 +106,7 @@ export class Replica implements LogListener {
     this.lifecycle = new ReplicaLifecycle(this, host, this.#queue);
     this.writes = new ReplicaWrites(this, host, options.traffic);
     this.reads = new ReplicaReads(this, options.traffic);
-    this.start = new ReplicaStart(this, { isConfirmed: options.isStartConfirmed ?? true });
+    this.start = new ReplicaStart(this, options);
     this.syncedReport = new SyncedReport(host.controller);
     this.log.listen(this);
   }

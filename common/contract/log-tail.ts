@@ -22,6 +22,16 @@ export interface LogTail {
   readonly missingEnd?: Offset | undefined;
   /** The records below this offset are known to be deleted. Absent: 0. */
   readonly logStart?: Offset | undefined;
+  /**
+   * Identifies the records that the replica has deleted: below `endOffset`, they are those in the log of the leader of
+   * `epoch`. That is the leader epoch of the last of them, or a later one. Absent: unknown, as before version 0.7.0.
+   */
+  readonly lastDeleted?: EpochEnd | undefined;
+  /**
+   * The first leader epochs from the log start on, oldest first, as far as they end below `highWatermark`. Without a
+   * high watermark, as far as they precede a damaged end. The list may stop earlier.
+   */
+  readonly firstEpochs?: readonly EpochEnd[] | undefined;
   /** The end of the intact batches that recovery found after a gap, and has set aside. Absent: none. */
   readonly strandedEnd?: Offset | undefined;
   /** The broker cannot open the log, or is still writing it, so the other fields mean nothing. */

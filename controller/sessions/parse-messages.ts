@@ -210,6 +210,8 @@ const adminRequests: ChecksByTag<AdminRequest, "kind"> = {
 
 const partitionsInEpoch = object({ partitions: list(object({ ...partitionName, leaderEpoch: whole(0) })) });
 
+const epochEnd = object({ epoch: whole(0), endOffset: whole(0) });
+
 const logTail = {
   lastEpoch: whole(-1),
   logEnd: whole(0),
@@ -217,6 +219,8 @@ const logTail = {
   earlierEpochs: optional(list(object({ epoch: whole(-1), endOffset: whole(0) }))),
   missingEnd: optional(whole(0)),
   logStart: optional(whole(0)),
+  lastDeleted: optional(epochEnd),
+  firstEpochs: optional(list(epochEnd)),
   strandedEnd: optional(whole(0)),
   isUnreadable: optional(flag),
 };

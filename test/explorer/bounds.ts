@@ -89,6 +89,13 @@ export const SMALL = {
     recoversFrom: "first",
     budget: { writes: 2, faults: 1, retentions: 1 },
   },
+  "deletions-after-recovery": {
+    ...PAIR,
+    minIsr: 1,
+    faults: ["lostEnd"],
+    recoversFrom: "current",
+    budget: { writes: 2, faults: 1, retentions: 1 },
+  },
   gaps: { ...PAIR, minIsr: 2, faults: ["powerLoss", "gap"], budget: { writes: 2, faults: 2, endedWaits: 1 } },
   flushed: { ...PAIR, minIsr: 2, isFlushed: true, faults: ["powerLoss", "diskLoss"], budget: { writes: 2, faults: 2 } },
   damage: {
@@ -175,7 +182,6 @@ export const LARGE = {
     faults: ["stop"],
     budget: { writes: 3, faults: 3, deletions: 1, endedWaits: 2 },
   },
-  // This search fails: see docs/development/testing.md.
   "removed-deletions": {
     ...PAIR,
     minIsr: 1,
@@ -189,7 +195,6 @@ export const LARGE = {
     faults: ["stop", "lostEnd"],
     budget: { writes: 2, faults: 2, retentions: 1, endedWaits: 1 },
   },
-  // This search fails: see docs/development/testing.md.
   "repeated-losses": {
     ...PAIR,
     minIsr: 2,
@@ -219,12 +224,6 @@ export const FAILING = {
     minIsr: 1,
     faults: ["powerLoss", "lostEnd"],
     budget: { writes: 2, faults: 3, retentions: 1 },
-  },
-  "deletions-after-recovery": {
-    ...RECOVERED,
-    faults: ["lostEnd"],
-    recoversFrom: "current",
-    budget: { writes: 2, faults: 1, retentions: 1 },
   },
   "recovery-after-loss": { ...RECOVERED, recoversFrom: "current", budget: { writes: 2, faults: 2, endedWaits: 1 } },
   "forgotten-loss": {

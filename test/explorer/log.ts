@@ -1,6 +1,8 @@
 import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, NO_EPOCH, type Offset, offset } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
+import type { EpochEnd } from "#contract/log-tail.ts";
 import type { MismatchedFollower } from "../../broker/replication/follower/mismatch.ts";
+import { lastDeletedAfterTruncation, recordBefore } from "../../broker/replication/last-deleted.ts";
 import { LeaderEpochCache } from "../../broker/storage/leader-epoch-cache.ts";
 
 export interface RecordId {
@@ -13,13 +15,16 @@ export interface Log {
   /** The leader epoch at each offset; −1 where the segment was removed. */
   readonly epochs: readonly LeaderEpoch[];
   readonly logStart: Offset;
+  /** Of `LogTail.lastDeleted`, which is checkpointed with the log start; −1 if unknown. */
+  readonly deletedEpoch: LeaderEpoch;
   readonly syncedEnd: Offset;
   readonly damagedOffset: Offset | null;
 }
 
-export const emptyLog = (logStart: Offset = FIRST_OFFSET): Log => ({
+export const emptyLog = (logStart: Offset = FIRST_OFFSET, deletedEpoch: LeaderEpoch = NO_EPOCH): Log => ({
   epochs: Array.from({ length: logStart }, () => NO_EPOCH),
   logStart,
+  deletedEpoch,
   syncedEnd: logStart,
   damagedOffset: null,
 });
@@ -58,17 +63,26 @@ export function appended(log: Log, epoch: LeaderEpoch, { isFlushed }: { isFlushe
   return isFlushed === true ? synced(longer) : longer;
 }
 
-export const truncated = (log: Log, end: Offset): Log => ({
-  epochs: log.epochs.slice(0, end),
-  logStart: lowerOffset(log.logStart, end),
-  syncedEnd: lowerOffset(log.syncedEnd, end),
-  damagedOffset: log.damagedOffset !== null && log.damagedOffset < end ? log.damagedOffset : null,
-});
+export const lastDeletedOf = ({ deletedEpoch, logStart }: Log): EpochEnd | undefined =>
+  deletedEpoch === NO_EPOCH ? undefined : { epoch: deletedEpoch, endOffset: logStart };
+
+export function truncated(log: Log, end: Offset): Log {
+  const rest: Log = {
+    ...log,
+    epochs: log.epochs.slice(0, end),
+    logStart: lowerOffset(log.logStart, end),
+    syncedEnd: lowerOffset(log.syncedEnd, end),
+    damagedOffset: log.damagedOffset !== null && log.damagedOffset < end ? log.damagedOffset : null,
+  };
+  if (end >= log.logStart) return rest;
+  return { ...rest, deletedEpoch: lastDeletedAfterTruncation(viewOf(rest), lastDeletedOf(log))?.epoch ?? NO_EPOCH };
+}
 
 export function deletedBelow(log: Log, logStart: Offset): Log {
   if (logStart <= log.logStart) return log;
   const damagedOffset = log.damagedOffset !== null && log.damagedOffset >= logStart ? log.damagedOffset : null;
-  return { ...synced(log, logStart), logStart, damagedOffset };
+  const deletedEpoch = recordBefore(viewOf(log), logStart)?.epoch ?? NO_EPOCH;
+  return { ...synced(log, logStart), logStart, deletedEpoch, damagedOffset };
 }
 
 export const withoutDeletedSegments = (log: Log): Log => ({

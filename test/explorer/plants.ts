@@ -62,6 +62,12 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     search: "emptied-logs",
     violates: "deleted",
   },
+  "last-deleted-record-ignored": {
+    file: "controller/machine/log-comparison/election.ts",
+    edit: ["mayHaveLoss ? ends", "false ? ends"],
+    search: "deletions-after-recovery",
+    violates: "deleted",
+  },
   "emptied-leader-resigns": {
     file: "broker/replication/damage/conflict-verdict.ts",
     edit: [

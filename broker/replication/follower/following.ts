@@ -284,7 +284,8 @@ export class Following {
       logger.info("truncating uncommitted records: the log diverges from the leader's log", fields);
     }
     assert(this.epoch === this.partition.row.leaderEpoch, "only the current leader causes a truncation");
-    await (mismatch.outcome === "restart" ? start.resetLog(offset) : truncateBothTiers(this.partition, offset));
+    if (mismatch.outcome === "restart") await start.resetLog(offset, mismatch.deletedEpoch);
+    else await truncateBothTiers(this.partition, offset);
     await this.partition.lowerHighWatermark();
     return undefined;
   }

@@ -15,7 +15,7 @@ import { type Cut, truncationPoint } from "./truncation.ts";
 /** The leader's response. A leader of an older version sends no `claim`. */
 export type Mismatch = { readonly claim?: LeaderClaim } & (
   | { readonly outcome: "diverged"; readonly end: EpochEnd }
-  | { readonly outcome: "restart"; readonly logStart: Offset }
+  | { readonly outcome: "restart"; readonly logStart: Offset; readonly deletedEpoch?: LeaderEpoch | undefined }
 );
 
 export interface MismatchedFollower extends DiscardedLog {

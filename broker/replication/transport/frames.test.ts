@@ -32,6 +32,7 @@ const conversation: [frames.FromFollower | frames.FromLeader, Uint8Array[]][] = 
   with_({ ...opened, outcome: "aligned", highWatermark: big, logStart: 3 as Offset }, frames.encodeOpened),
   with_({ ...opened, outcome: "diverged", end: { epoch: 3 as LeaderEpoch, endOffset: big } }, frames.encodeOpened),
   with_({ ...opened, outcome: "restart", logStart: big }, frames.encodeOpened),
+  with_({ ...opened, outcome: "restart", logStart: big, deletedEpoch: 0 as LeaderEpoch }, frames.encodeOpened),
   with_({ ...opened, outcome: "refused" }, frames.encodeOpened),
   with_({ kind: "marks", handle: 7, highWatermark: big, logStart: 0 as Offset }, frames.encodeMarks),
   with_({ kind: "start", handle: 7, logStart: big }, frames.encodeStart),

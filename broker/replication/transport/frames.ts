@@ -101,7 +101,13 @@ export type OpenedFrame = {
 } & (
   | { readonly outcome: "aligned"; readonly highWatermark: Offset; readonly logStart: Offset }
   | { readonly outcome: "diverged"; readonly end: EpochEnd; readonly claim?: LeaderClaim }
-  | { readonly outcome: "restart"; readonly logStart: Offset; readonly claim?: LeaderClaim }
+  | {
+      readonly outcome: "restart";
+      readonly logStart: Offset;
+      /** Identifies the deleted records below `logStart`: see `LogTail.lastDeleted`. */
+      readonly deletedEpoch?: LeaderEpoch | undefined;
+      readonly claim?: LeaderClaim;
+    }
   /** This broker does not lead the partition in that epoch. */
   | { readonly outcome: "refused" }
 );
@@ -292,7 +298,8 @@ function openedFields(frame: OpenedFrame): [number, number] {
     case "diverged":
       return [frame.end.epoch, frame.end.endOffset];
     case "restart":
-      return [0, frame.logStart];
+      // Versions before 0.7.0 send 0 in the first field, and ignore it.
+      return [frame.deletedEpoch === undefined ? 0 : frame.deletedEpoch + 1, frame.logStart];
     case "refused":
       return [0, 0];
   }
@@ -467,8 +474,10 @@ function decodeOpened(reader: FrameReader): OpenedFrame {
         end: { epoch: first as LeaderEpoch, endOffset: second as Offset },
         ...decodeClaim(reader),
       };
-    case Outcome.restart:
-      return { kind, handle, outcome: "restart", logStart: second as Offset, ...decodeClaim(reader) };
+    case Outcome.restart: {
+      const deleted = first > 0 ? { deletedEpoch: (first - 1) as LeaderEpoch } : {};
+      return { kind, handle, outcome: "restart", logStart: second as Offset, ...deleted, ...decodeClaim(reader) };
+    }
     case Outcome.refused:
       return { kind, handle, outcome: "refused" };
     default:

@@ -37,6 +37,7 @@ import {
 import { type Contact, KeepAlive } from "./keep-alive.ts";
 import { AckWaits, type LinkSample } from "./link-waits.ts";
 import { PendingMarks } from "./pending-marks.ts";
+import { deletedEpochBelow } from "../last-deleted.ts";
 import { leaderEpochStanding } from "../leader-epochs.ts";
 import type { RackTraffic } from "../rack-traffic.ts";
 import type { Replica } from "../replica.ts";
@@ -550,7 +551,9 @@ function answerOf(channel: Channel, alignment: Alignment, features: ReadonlySet<
       return { kind: "opened", handle, outcome: "aligned", highWatermark, logStart: start.propagated };
     case "diverged":
       return { kind: "opened", handle, outcome: "diverged", end: alignment.end, ...claimed };
-    case "restart":
-      return { kind: "opened", handle, outcome: "restart", logStart: alignment.copyStart, ...claimed };
+    case "restart": {
+      const deletedEpoch = deletedEpochBelow(start.lastDeleted, alignment.copyStart);
+      return { kind: "opened", handle, outcome: "restart", logStart: alignment.copyStart, deletedEpoch, ...claimed };
+    }
   }
 }

@@ -1,7 +1,8 @@
 import { textOf } from "#base/checked-file.ts";
 import { crc32c } from "#base/crc32c.ts";
-import type { Offset, PartitionIndex, TopicId } from "#base/ids.ts";
+import type { LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
 import { type Check, list, nullable, object, optional, text, whole } from "#base/shape.ts";
+import type { EpochEnd } from "../leader-epoch-cache.ts";
 import { type DirectoryState, directoryStateShape } from "./directory-record.ts";
 import { type Mark, MARKS } from "./kafka-checkpoint.ts";
 import { type StoredWal, storedWalShape } from "./stored-wal.ts";
@@ -40,6 +41,8 @@ export interface PartitionCheckpoint {
   readonly isVerified: boolean;
   /** See ReplicaStart. */
   readonly isStartConfirmed: boolean;
+  /** See `LogTail.lastDeleted`. */
+  readonly lastDeleted?: EpochEnd | undefined;
 }
 
 export type FolderOffsets = readonly (readonly [folder: string, offset: Offset])[];
@@ -57,9 +60,14 @@ interface Header {
   readonly wal?: StoredWal;
 }
 
+interface CheckpointsHeader extends Header {
+  /** The checksums have no second copy of these: a log comparison also works without them. */
+  readonly lastDeleted?: readonly (readonly [folder: string, epoch: LeaderEpoch, endOffset: Offset])[];
+}
+
 export interface CheckpointsFile {
   /** Null if the first line is damaged. */
-  readonly header: Header | null;
+  readonly header: CheckpointsHeader | null;
   /** Of the lines whose checksum is valid. */
   readonly entries: Map<string, PartitionCheckpoint>;
   readonly isIntact: boolean;
@@ -84,7 +92,8 @@ const header = {
   missingEnds: optional(list(folderOffset)),
   wal: optional(storedWalShape),
 };
-const checkpointsHeader = object({ ...header, bodyCrc: whole(0) });
+const folderEpochEnd: Check = (value) => folderOffset(value) && Number.isSafeInteger((value as unknown[])[2]);
+const checkpointsHeader = object({ ...header, lastDeleted: optional(list(folderEpochEnd)), bodyCrc: whole(0) });
 const checksumsHeader = object({
   ...header,
   crcs: object(Object.fromEntries(MARKS.map((mark) => [mark, nullable(whole(0))]))),
@@ -106,13 +115,22 @@ export function encodeCheckpoints(head: Header, entries: ReadonlyMap<string, Par
       return `${folder} ${one.topicId ?? "-"} ${offsets} ${flags}`;
     }),
   );
-  return [checkedLines([JSON.stringify({ format: FORMAT, ...head, bodyCrc: crc32c(body) })]), body];
+  const first = { format: FORMAT, ...head, lastDeleted: lastDeletedOf(entries), bodyCrc: crc32c(body) };
+  return [checkedLines([JSON.stringify(first)]), body];
+}
+
+function lastDeletedOf(entries: ReadonlyMap<string, PartitionCheckpoint>): CheckpointsHeader["lastDeleted"] {
+  const records: [string, LeaderEpoch, Offset][] = [];
+  for (const [folder, { lastDeleted }] of entries) {
+    if (lastDeleted !== undefined) records.push([folder, lastDeleted.epoch, lastDeleted.endOffset]);
+  }
+  return records.length === 0 ? undefined : records;
 }
 
 /** Accepts any content. A damaged line costs only its own partition. */
 export function decodeCheckpoints(content: Uint8Array): CheckpointsFile {
   const bodyAt = content.indexOf(NEWLINE) + 1;
-  const head = headerOf<Header & { bodyCrc: number }>(content.subarray(0, bodyAt), checkpointsHeader);
+  const head = headerOf<CheckpointsHeader & { bodyCrc: number }>(content.subarray(0, bodyAt), checkpointsHeader);
   const body = content.subarray(bodyAt);
   const isIntact = head?.bodyCrc === crc32c(body);
   const entries = new Map<string, PartitionCheckpoint>();

@@ -24,6 +24,8 @@ const isSame = (one: PartitionCheckpoint, other: PartitionCheckpoint): boolean =
   one.logStart === other.logStart &&
   one.highWatermark === other.highWatermark &&
   one.missingEnd === other.missingEnd &&
+  one.lastDeleted?.epoch === other.lastDeleted?.epoch &&
+  one.lastDeleted?.endOffset === other.lastDeleted?.endOffset &&
   one.cleanedEnd === other.cleanedEnd &&
   one.topicId === other.topicId &&
   one.isVerified === other.isVerified &&

@@ -5,7 +5,7 @@ import { eligibilityOf, isIncomplete, isLastMember } from "#contract/replica-sta
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ReplicaEnd } from "../events.ts";
 import { originalOf } from "../reassignment.ts";
-import { compareCommits, compareEnds, compareMembers, continues } from "./log-order.ts";
+import { compareCommits, compareEnds, compareMembers, continues, provenDeletedEnd } from "./log-order.ts";
 
 /**
  * The log that leads (docs/adr/0043): the best of the last members, which together had every committed record. Another
@@ -31,13 +31,14 @@ export function greatestEnd(row: PartitionRow, ends: readonly ReplicaEnd[]): Rep
 }
 
 /**
- * Whether a log continues that of a member which has lost everything above its log start. Such a member has no leader
- * epoch to compare, so offsets decide, unless the log may have records that a lossy election has replaced.
+ * Whether a log continues that of a member which has lost everything above its log start. The member's last deleted
+ * record can prove that. Otherwise offsets decide, unless the log may have records that a lossy election has replaced.
  */
 export function continuesEmptied(row: PartitionRow, end: LogTail, member: ReplicaEnd): boolean {
   if (hasRecords(member) || eligibilityOf(row, member.broker) !== "lost") return false;
   if (end.logEnd <= member.logEnd) return false;
   if (row.lossyEpoch === undefined) return true;
+  if (contentOf(member) === "emptied" && provenDeletedEnd(end, { by: member }) === member.logEnd) return true;
   const { lossyEpoch, keptEpoch, keptEnd } = lossOf(row);
   const isMemberEndKept = member.logEnd <= keptEnd;
   if (!hasRecords(end)) return isMemberEndKept;

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { anyLossBefore, lossOf } from "#contract/known-loss.ts";
-import { leaderEpoch } from "#base/ids.ts";
+import { leaderEpoch, offset } from "#base/ids.ts";
+import type { EpochEnd, LogTail } from "#contract/log-tail.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { allPartitions } from "../state.ts";
 import { EMPTY, emptied, type Logs, records } from "../testing/logs.ts";
@@ -18,6 +19,11 @@ function elect(scenario: Scenario, logs: Logs): PartitionRow {
   scenario.reportLogs("t-0", logs);
   return [...allPartitions(scenario.state)][0]!.row;
 }
+
+const epochEnd = ({ epoch, end }: { epoch: number; end: number }): EpochEnd => ({
+  epoch: leaderEpoch(epoch),
+  endOffset: offset(end),
+});
 
 test("a longer log wins over a member that has lost every record above its log start", () => {
   const row = elect(afterPowerLoss(), { 1: emptied({ at: 10 }), 2: records({ epoch: 0, end: 20, highWatermark: 5 }) });
@@ -83,5 +89,76 @@ describe("a replica that has missed a lossy election, and is longer than the emp
 
   test("does not lead after its offsets were reused and deleted", () => {
     expect(elect(afterSecondPowerLoss(), { 1: emptied({ at: 22 }), 2: late }).leader).toBe(1);
+  });
+
+  describe("whose last deleted record is known,", () => {
+    const deleted = (record: { epoch: number; end: number }): LogTail => ({
+      ...emptied({ at: 22 }),
+      lastDeleted: epochEnd(record),
+    });
+
+    test.each([
+      ["in its last epoch", late],
+      [
+        "in one of its first epochs",
+        { ...records({ epoch: 2, end: 30, highWatermark: 30 }), firstEpochs: [epochEnd({ epoch: 0, end: 22 })] },
+      ],
+    ])("leads, and adopts the deletion, if it has that record %s", (_, log) => {
+      const row = elect(afterSecondPowerLoss(), { 1: deleted({ epoch: 0, end: 22 }), 2: log });
+      expect(row).toMatchObject({ leader: 2, missedDeletion: { logStart: 22 } });
+    });
+
+    test("leads if it has deleted the same record", () => {
+      const log = {
+        ...records({ epoch: 2, start: 22, end: 30, highWatermark: 30 }),
+        lastDeleted: epochEnd({ epoch: 0, end: 22 }),
+      };
+      expect(elect(afterSecondPowerLoss(), { 1: deleted({ epoch: 0, end: 22 }), 2: log }).leader).toBe(2);
+    });
+
+    test.each([
+      ["has another record at that offset", deleted({ epoch: 4, end: 22 }), late],
+      ["has that record, but the log start is higher", deleted({ epoch: 0, end: 21 }), late],
+      ["may have a damaged epoch there", deleted({ epoch: 0, end: 22 }), records({ epoch: 0, end: 25 })],
+    ])("does not lead if it %s", (_, leader, log) => {
+      expect(elect(afterSecondPowerLoss(), { 1: leader, 2: log }).leader).toBe(1);
+    });
+  });
+});
+
+describe("if only a replica that was out of sync has deleted some records of the winner,", () => {
+  const winner = records({ epoch: 0, end: 20, highWatermark: 20 });
+  const other = records({ epoch: 0, start: 10, end: 15, highWatermark: 15 });
+  const proven = { ...other, lastDeleted: epochEnd({ epoch: 0, end: 10 }) };
+
+  test("a lossy election adopts the deletion, but only with the last deleted record", () => {
+    expect(elect(afterPowerLoss(), { 1: winner, 2: proven }).missedDeletion).toMatchObject({ logStart: 10 });
+    expect(elect(afterPowerLoss(), { 1: winner, 2: other }).missedDeletion).toBeUndefined();
+  });
+
+  test.each([
+    ["the winner's log end", winner, 20],
+    [
+      "the end of their common leader epoch",
+      { ...winner, lastEpoch: leaderEpoch(1), firstEpochs: [epochEnd({ epoch: 0, end: 8 })] },
+      8,
+    ],
+  ])("a lossy election adopts a longer deletion up to %s", (_, log, logStart) => {
+    const longer = { ...emptied({ at: 25 }), lastDeleted: epochEnd({ epoch: 0, end: 25 }) };
+    expect(elect(afterPowerLoss(), { 1: log, 2: longer })).toMatchObject({ leader: 1, missedDeletion: { logStart } });
+  });
+
+  test("a lossy election does not adopt the deletion of records of another leader epoch", () => {
+    const replaced = { ...other, lastDeleted: epochEnd({ epoch: 1, end: 10 }) };
+    expect(elect(afterPowerLoss(), { 1: winner, 2: replaced }).missedDeletion).toBeUndefined();
+  });
+
+  test("a clean election does not adopt the deletion", () => {
+    const scenario = new Scenario();
+    for (const command of ["register 1", "register 2", "create t on=1,2", "isr t-0 to=1", "register 1 life=b"]) {
+      scenario.run(command);
+    }
+    const { leader, lossyEpoch, missedDeletion } = elect(scenario, { 1: winner, 2: proven });
+    expect([leader, lossyEpoch, missedDeletion]).toEqual([1, undefined, undefined]);
   });
 });

@@ -10,7 +10,7 @@ import { withCompared, withComparedMembers, withoutLastMembers } from "../standi
 import { isShuttingDown, type State } from "../state.ts";
 import { continuesEmptied, isCurrent, isLastIsrKnown } from "./best-log.ts";
 import type { Findings } from "./findings.ts";
-import { compareEnds, epochsOf } from "./log-order.ts";
+import { compareEnds, epochsOf, provenDeletedEnd } from "./log-order.ts";
 import { checkOfElection } from "./loss-check.ts";
 
 /** Whether an ELR member has reported its log, and no awaited replica is absent. Any other election is lossy. */
@@ -89,9 +89,17 @@ function afterLoss({ row, ends }: Findings, { leader, equal }: Winner): Partitio
   });
 }
 
-/** Another replica's log start may date from before a lossy election, which has reused the offsets. */
-function deletedEndOf({ row, ends }: Findings, best: ReplicaEnd): Offset {
-  const isWitness = (end: ReplicaEnd): boolean =>
+/**
+ * Another replica's log start may date from before a lossy election, which has reused the offsets. So it applies only
+ * if it is the current log start of a member, or as far as the winner has the very records that were deleted.
+ */
+function deletedEndOf(findings: Findings, best: ReplicaEnd): Offset {
+  const { row, ends } = findings;
+  const isCurrentMember = (end: ReplicaEnd): boolean =>
     isLastMember(row, end.broker) && (isCurrent(row, end) || (isLastIsrKnown(row) && continuesEmptied(row, best, end)));
-  return ends.filter(isWitness).reduce((highest, end) => higherOffset(highest, end.logStart ?? highest), FIRST_OFFSET);
+  const logStarts = ends.filter(isCurrentMember).map(({ logStart = FIRST_OFFSET }) => logStart);
+  // Without a lossy election, the members have every confirmed deletion.
+  const mayHaveLoss = row.lossyEpoch !== undefined || !isCleanElection(findings);
+  const provenEnds = mayHaveLoss ? ends.map((end) => provenDeletedEnd(best, { by: end })) : [];
+  return [...logStarts, ...provenEnds].reduce(higherOffset, FIRST_OFFSET);
 }

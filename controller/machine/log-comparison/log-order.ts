@@ -1,3 +1,4 @@
+import { FIRST_OFFSET, lowerOffset, type Offset } from "#base/ids.ts";
 import { committedEpochOf, type EpochEnd, hasRecords, type LogTail } from "#contract/log-tail.ts";
 
 /* Compares the logs of two replicas (docs/adr/0043). A positive result means that `a` should lead, 0 that both may. */
@@ -43,6 +44,20 @@ export const continues = (tail: LogTail, { prefix }: { prefix: LogTail }): boole
  */
 export const containsEnd = (tail: LogTail, { of: other }: { of: LogTail }): boolean =>
   reaches(tail, { epoch: other.lastEpoch, endOffset: other.logEnd });
+
+/**
+ * The offset below which a log is known to have, or to have had, the very records that the other log has deleted. Two
+ * logs that have one leader epoch in common are prefixes of the log of that epoch's leader.
+ */
+export function provenDeletedEnd(tail: LogTail, { by: other }: { by: LogTail }): Offset {
+  const { lastDeleted, logStart = FIRST_OFFSET } = other;
+  if (lastDeleted === undefined) return FIRST_OFFSET;
+  // Without a high watermark, the last epoch may be that of a damaged end.
+  const lastEpochs = tail.highWatermark === undefined ? [] : epochsOf(tail);
+  const known = [tail.lastDeleted, ...(tail.firstEpochs ?? []), ...lastEpochs];
+  const ownEnd = known.findLast((own) => own?.epoch === lastDeleted.epoch)?.endOffset ?? FIRST_OFFSET;
+  return [ownEnd, lastDeleted.endOffset, logStart].reduce(lowerOffset);
+}
 
 /** From the leader epoch of the last committed record to that of the last record. */
 export const epochsOf = ({ earlierEpochs = [], lastEpoch, logEnd }: LogTail): EpochEnd[] => [

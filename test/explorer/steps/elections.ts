@@ -1,14 +1,15 @@
 import { type BrokerId, higherOffset, plusRecords } from "#base/ids.ts";
-import { logTailOf } from "../../../broker/replication/log-tail.ts";
+import type { LogTail } from "#contract/log-tail.ts";
+import { firstEpochsOf, logTailOf } from "../../../broker/replication/log-tail.ts";
 import { mayElect } from "../../../controller/machine/decide/log-ends-reported.ts";
 import type { ReplicaEnd } from "../../../controller/machine/events.ts";
 import { extensionOf, type Findings, findingsOf } from "../../../controller/machine/log-comparison/findings.ts";
 import { hasWaitExpired } from "../../../controller/machine/log-comparison/wait-limits.ts";
 import { needsComparison } from "../../../controller/machine/offline-partitions.ts";
 import { PARTITION, TOPIC } from "../controller.ts";
-import { appended, endOf, includes, lastEpochOf, viewOf } from "../log.ts";
+import { appended, endOf, includes, lastDeletedOf, lastEpochOf, viewOf } from "../log.ts";
 import { submit } from "../metadata.ts";
-import { isConnected, type Step, type World } from "../world.ts";
+import { type Broker, isConnected, type Step, type World } from "../world.ts";
 
 /** Every wait that has started can expire. */
 const LIMITS = { uncleanRecoveryTimeoutMs: 0, logComparisonTimeoutMs: 0, logComparisonLossTimeoutMs: 0 };
@@ -44,14 +45,25 @@ export function* electionSteps(world: World): Generator<Step> {
 /** The responses of the connected replicas. */
 function endsOf(world: World): ReplicaEnd[] {
   const replicas = world.row.replicas.map((id) => world.broker(id)).filter(isConnected);
-  return replicas.map(({ id, log, highWatermark, missingEnd, pending }) => ({
-    broker: id,
-    brokerEpoch: world.controller.brokerEpochOf(id),
-    ...logTailOf({ log: viewOf(log), highWatermark }),
+  return replicas.map((replica) => ({
+    broker: replica.id,
+    brokerEpoch: world.controller.brokerEpochOf(replica.id),
+    ...responseOf(replica),
+  }));
+}
+
+/** Models `logEndsOf`. */
+function responseOf({ log, highWatermark, missingEnd, pending }: Broker): LogTail {
+  const view = viewOf(log);
+  const tail = logTailOf({ log: view, highWatermark });
+  return {
+    ...tail,
     missingEnd,
     logStart: log.logStart,
+    lastDeleted: lastDeletedOf(log),
+    firstEpochs: firstEpochsOf(view, { tail, countMax: Infinity }),
     strandedEnd: pending?.records.map(({ offset }) => plusRecords(offset, 1)).reduce(higherOffset),
-  }));
+  };
 }
 
 function compare(world: World, findings: Findings, { isExpired }: { isExpired: boolean }): void {

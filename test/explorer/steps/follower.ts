@@ -2,6 +2,7 @@ import { higherOffset, lowerOffset, NO_EPOCH } from "#base/ids.ts";
 import type { LogConflict } from "#contract/log-conflict.ts";
 import { conflictVerdict } from "../../../broker/replication/damage/conflict-verdict.ts";
 import { conflictOf, type Mismatch, truncationOf } from "../../../broker/replication/follower/mismatch.ts";
+import { deletedEpochBelow } from "../../../broker/replication/last-deleted.ts";
 import { alignmentOf, emptyEndMaxOf, logViewOf } from "../../../broker/replication/leader/alignment.ts";
 import { countsLogEnd, hasFollowed, newProgress, noteOpen } from "../../../broker/replication/leader/progress.ts";
 import { completeFromEpochOf } from "../../../controller/recovery/log-conflicts.ts";
@@ -12,6 +13,7 @@ import {
   emptyLog,
   endOf,
   intactRecordsOf,
+  lastDeletedOf,
   lastEpochOf,
   truncated,
   viewOf,
@@ -71,8 +73,10 @@ function open(world: World, channel: Channel): void {
       return acknowledge(world, channel);
     case "diverged":
       return truncate(world, channel, { outcome: "diverged", end: alignment.end, claim });
-    case "restart":
-      return truncate(world, channel, { outcome: "restart", logStart: alignment.copyStart, claim });
+    case "restart": {
+      const deletedEpoch = deletedEpochBelow(lastDeletedOf(leader.log), alignment.copyStart);
+      return truncate(world, channel, { outcome: "restart", logStart: alignment.copyStart, deletedEpoch, claim });
+    }
   }
 }
 
@@ -115,7 +119,8 @@ function truncate(world: World, channel: Channel, mismatch: Mismatch): void {
   }
   const { offset, keepFrom } = truncationOf(replica(), mismatch);
   if (keepFrom !== null) world.setAside = intactRecordsOf(follower.log, keepFrom);
-  follower.log = mismatch.outcome === "restart" ? emptyLog(offset) : truncated(follower.log, offset);
+  follower.log =
+    mismatch.outcome === "restart" ? emptyLog(offset, mismatch.deletedEpoch) : truncated(follower.log, offset);
   follower.highWatermark = higherOffset(follower.highWatermark, follower.log.logStart);
   if (follower.highWatermark <= offset) return;
   follower.highWatermark = offset;

@@ -84,6 +84,9 @@ export function judgeDirectory(files: DirectoryFiles): Judgement {
   const found = hasOlderVersionRun ? ofOlderVersion(files, main) : ofThisVersion(files, { main, sums }, confirmed);
   addOffsets(found, "syncedEnd", header?.syncedEnds);
   addOffsets(found, "missingEnd", header?.missingEnds);
+  for (const [folder, epoch, endOffset] of main?.header?.lastDeleted ?? []) {
+    addToVerified(found, folder, { lastDeleted: { epoch, endOffset } });
+  }
   const problems = [...found.problems];
   const owner = ownerOf(meta, { stored: state?.owner ?? null, hasOlderVersionRun });
   const isMetaRight = "owner" in meta && meta.owner.storageId === owner?.storageId;
@@ -129,12 +132,14 @@ function ownerOf(meta: MetaProperties, found: { stored: Owner | null; hasOlderVe
 
 type Found = Pick<Judgement, "checkpoints" | "hasLostCheckpoints" | "problems">;
 
-function addOffsets({ checkpoints }: Found, field: "syncedEnd" | "missingEnd", offsets: FolderOffsets = []): void {
-  for (const [folder, offset] of offsets) {
-    const checkpoint = checkpoints.get(folder);
-    // No checkpoint is verified after version 0.1.0 has run, which leaves the header as it was.
-    if (checkpoint?.isVerified === true) checkpoints.set(folder, { ...checkpoint, [field]: offset });
-  }
+function addOffsets(found: Found, field: "syncedEnd" | "missingEnd", offsets: FolderOffsets = []): void {
+  for (const [folder, offset] of offsets) addToVerified(found, folder, { [field]: offset });
+}
+
+/** No checkpoint is verified after version 0.1.0 has run, which leaves the header as it was. */
+function addToVerified({ checkpoints }: Found, folder: string, fields: Partial<PartitionCheckpoint>): void {
+  const checkpoint = checkpoints.get(folder);
+  if (checkpoint?.isVerified === true) checkpoints.set(folder, { ...checkpoint, ...fields });
 }
 
 function ofThisVersion(files: DirectoryFiles, { main, sums }: Copies, confirmed: readonly Mark[]): Found {

@@ -50,6 +50,8 @@ export function checkpointAfterRecovery(log: PartitionLog, stored: PartitionChec
     cleanedEnd: log.compaction.cleanedEnd,
     isVerified: true,
     isStartConfirmed: log.logStart === FIRST_OFFSET || (stored !== null && isStartConfirmed(log, stored)),
+    // A log that starts elsewhere was reset or truncated after the checkpoint.
+    lastDeleted: stored?.logStart === log.logStart ? stored.lastDeleted : undefined,
   };
 }
 

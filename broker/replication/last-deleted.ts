@@ -1,0 +1,31 @@
+import { FIRST_OFFSET, type LeaderEpoch, NO_EPOCH, type Offset } from "#base/ids.ts";
+import type { OffsetRanges } from "#base/offset-ranges.ts";
+import type { EpochEnd } from "#contract/log-tail.ts";
+import { type EpochLookup, epochBefore } from "./leader-epochs.ts";
+
+/* How a replica knows which records it has deleted: see `LogTail.lastDeleted`, and docs/adr/0043. */
+
+interface DeletingLog extends EpochLookup {
+  readonly logStart: Offset;
+  readonly damage: { readonly ranges: OffsetRanges };
+}
+
+/** Undefined if the log does not have the record before `endOffset`, or may have a wrong leader epoch for it. */
+export function recordBefore(log: DeletingLog, endOffset: Offset): EpochEnd | undefined {
+  const epoch = epochBefore(log, endOffset);
+  const isDamaged = log.damage.ranges.some(({ from, to }) => from < endOffset && endOffset <= to);
+  return epoch === NO_EPOCH || isDamaged ? undefined : { epoch, endOffset };
+}
+
+/** The leader epoch that identifies the records below `offset`; undefined unless all of them are known to be deleted. */
+export function deletedEpochBelow(lastDeleted: EpochEnd | undefined, offset: Offset): LeaderEpoch | undefined {
+  const isCovered = lastDeleted !== undefined && offset > FIRST_OFFSET && offset <= lastDeleted.endOffset;
+  return isCovered ? lastDeleted.epoch : undefined;
+}
+
+/** A truncation below the log start frees offsets of deleted records for other records. */
+export function lastDeletedAfterTruncation(log: DeletingLog, lastDeleted: EpochEnd | undefined): EpochEnd | undefined {
+  if (lastDeleted === undefined || lastDeleted.endOffset <= log.logEnd) return lastDeleted;
+  if (log.logStart === FIRST_OFFSET) return undefined;
+  return recordBefore(log, log.logStart) ?? { epoch: lastDeleted.epoch, endOffset: log.logStart };
+}
