@@ -449,10 +449,10 @@ test("a running broker rewrites a damaged file", async () => {
 describe("the last deleted record", () => {
   const lastDeleted = { epoch: leaderEpoch(0), endOffset: offset(INTACT.start) };
 
-  async function checkpointed(): Promise<Directory> {
+  async function checkpointed(record = lastDeleted): Promise<Directory> {
     const directory = await Directory.written();
     const { logs, stored } = await directory.start();
-    const start = { toStore: offset(INTACT.start), isConfirmed: true, lastDeleted };
+    const start = { toStore: offset(INTACT.start), isConfirmed: true, lastDeleted: record };
     await logs.checkpoint([{ ...stored[0]!, start }]);
     return directory;
   }
@@ -463,6 +463,11 @@ describe("the last deleted record", () => {
     const directory = await checkpointed();
     directory.disk.crash({ losesPageCache: true });
     await directory.start();
+    expect(await foundIn(directory)).toEqual([lastDeleted, undefined]);
+  });
+
+  test("ends at the stored log start, if a later deletion was not yet synced", async () => {
+    const directory = await checkpointed({ ...lastDeleted, endOffset: offset(INTACT.start + 1) });
     expect(await foundIn(directory)).toEqual([lastDeleted, undefined]);
   });
 

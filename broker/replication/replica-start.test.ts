@@ -70,6 +70,15 @@ test("retention stores the log start before it removes a segment or a follower h
   expect([starts(), cluster.log(1).copyStart]).toEqual([[3, 3, 3], 3]);
 });
 
+test("the leader and its followers know the last record that retention has deleted", async () => {
+  await withRecords();
+  cluster.log(1).retentionStart = 3;
+  await cluster.applyRetention(1, RETENTION);
+  await produce();
+  const lastDeleted = { epoch: cluster.row.leaderEpoch, endOffset: 3 };
+  expect(IDS.map((id) => cluster.replica(id).start.lastDeleted)).toEqual([lastDeleted, lastDeleted, lastDeleted]);
+});
+
 test("a log that restarts at a higher offset never ends below that offset, and stores it", async () => {
   await withRecords();
   const { start, log } = cluster.replica(2);

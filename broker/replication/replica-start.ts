@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, NO_OFFSET, type Offset } from "#base/ids.ts";
-import type { EpochEnd } from "#contract/log-tail.ts";
+import { type EpochEnd, epochEndUpTo } from "#contract/log-tail.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import type { Leadership } from "./leader/leadership.ts";
 import { lastDeletedAfterTruncation, recordBefore } from "./last-deleted.ts";
@@ -124,10 +124,10 @@ export class ReplicaStart implements CheckpointedStart {
   advance(offset: Offset): boolean {
     const { log } = this.#replica;
     const isHigher = offset > log.logStart;
-    if (isHigher) {
-      this.#lastDeleted = recordBefore(log, offset);
-      log.advanceLogStart(offset);
-    }
+    if (isHigher) log.advanceLogStart(offset);
+    // Retention has already moved the log start, so `isHigher` does not show every new deletion.
+    const isNewDeletion = offset > this.#confirmed && offset !== this.#lastDeleted?.endOffset;
+    if (isNewDeletion) this.#lastDeleted = recordBefore(log, offset);
     this.#confirmed = higherOffset(this.#confirmed, lowerOffset(offset, log.logStart));
     return isHigher;
   }
@@ -147,6 +147,7 @@ export class ReplicaStart implements CheckpointedStart {
     this.#replica.log.correctLogStart(offset);
     this.#saved.cut();
     this.#confirmed = offset;
+    this.#lastDeleted = epochEndUpTo(this.#lastDeleted, offset);
   }
 
   /** See Replica.deleteRecords. */

@@ -24,7 +24,8 @@ export interface LogTail {
   readonly logStart?: Offset | undefined;
   /**
    * Identifies the records that the replica has deleted: below `endOffset`, they are those in the log of the leader of
-   * `epoch`. That is the leader epoch of the last of them, or a later one. Absent: unknown, as before version 0.7.0.
+   * `epoch`. That is the leader epoch of the last of them, or a later one. It says nothing about the offsets from
+   * `logStart` on. Absent: unknown, as before version 0.7.0.
    */
   readonly lastDeleted?: EpochEnd | undefined;
   /**
@@ -60,4 +61,10 @@ export const hasRecords = (tail: LogTail): boolean => tail.lastEpoch !== NO_EPOC
 export function committedEpochOf(tail: LogTail): LeaderEpoch | null {
   const epoch = tail.earlierEpochs?.[0]?.epoch ?? tail.lastEpoch;
   return epoch === NO_EPOCH ? null : epoch;
+}
+
+/** The part of a log prefix that lies below `end`; undefined if that part is empty. */
+export function epochEndUpTo(prefix: EpochEnd | undefined, end: Offset = FIRST_OFFSET): EpochEnd | undefined {
+  if (prefix === undefined || prefix.endOffset <= end) return prefix;
+  return end === FIRST_OFFSET ? undefined : { epoch: prefix.epoch, endOffset: end };
 }

@@ -153,6 +153,13 @@ describe("if only a replica that was out of sync has deleted some records of the
     expect(elect(afterPowerLoss(), { 1: winner, 2: replaced }).missedDeletion).toBeUndefined();
   });
 
+  test("a lossy election does not adopt it because of a deletion that the winner has lost in a power loss", () => {
+    const { lastDeleted } = proven;
+    const rewritten = { ...records({ epoch: 1, end: 20, highWatermark: 20 }), lastDeleted };
+    const row = elect(afterPowerLoss(), { 1: rewritten, 2: proven });
+    expect([row.leader, row.missedDeletion]).toEqual([1, undefined]);
+  });
+
   test("a clean election does not adopt the deletion", () => {
     const scenario = new Scenario();
     for (const command of ["register 1", "register 2", "create t on=1,2", "isr t-0 to=1", "register 1 life=b"]) {

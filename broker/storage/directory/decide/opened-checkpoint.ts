@@ -1,4 +1,5 @@
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
+import { epochEndUpTo } from "#contract/log-tail.ts";
 import type { PartitionLog } from "../../partition-log.ts";
 import type { Checkpoint, PreviousRun } from "../../recovery/decide/stored-log.ts";
 import type { PartitionCheckpoint } from "../checkpoint-format.ts";
@@ -50,8 +51,9 @@ export function checkpointAfterRecovery(log: PartitionLog, stored: PartitionChec
     cleanedEnd: log.compaction.cleanedEnd,
     isVerified: true,
     isStartConfirmed: log.logStart === FIRST_OFFSET || (stored !== null && isStartConfirmed(log, stored)),
-    // A log that starts elsewhere was reset or truncated after the checkpoint.
-    lastDeleted: stored?.logStart === log.logStart ? stored.lastDeleted : undefined,
+    // A log that starts elsewhere was reset or truncated after the checkpoint. The stored log start can be below the
+    // last deleted record, because it waits for a sync. Other records may then take the offsets between the two.
+    lastDeleted: stored?.logStart === log.logStart ? epochEndUpTo(stored.lastDeleted, log.logStart) : undefined,
   };
 }
 
