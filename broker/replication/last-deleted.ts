@@ -17,7 +17,7 @@ export function recordBefore(log: DeletingLog, endOffset: Offset): EpochEnd | un
   return epoch === NO_EPOCH || isDamaged ? undefined : { epoch, endOffset };
 }
 
-/** The leader epoch that identifies the records below `offset`; undefined unless all of them are known to be deleted. */
+/** The leader epoch that identifies the records below `offset`; undefined unless all are known to be deleted. */
 export function deletedEpochBelow(lastDeleted: EpochEnd | undefined, offset: Offset): LeaderEpoch | undefined {
   const isCovered = lastDeleted !== undefined && offset > FIRST_OFFSET && offset <= lastDeleted.endOffset;
   return isCovered ? lastDeleted.epoch : undefined;
