@@ -1,6 +1,7 @@
 import { FIRST_OFFSET, type LeaderEpoch, NO_EPOCH, type Offset } from "#base/ids.ts";
+import { prefixBelow } from "#base/log-prefix.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
-import { type EpochEnd, epochEndUpTo } from "#contract/log-tail.ts";
+import type { EpochEnd } from "#contract/log-tail.ts";
 import { type EpochLookup, epochBefore } from "./leader-epochs.ts";
 
 /* How a replica knows which records it has deleted: see `LogTail.lastDeleted`, and docs/adr/0043. */
@@ -26,5 +27,5 @@ export function deletedEpochBelow(lastDeleted: EpochEnd | undefined, offset: Off
 /** A truncation below the log start frees offsets of deleted records for other records. */
 export function lastDeletedAfterTruncation(log: DeletingLog, lastDeleted: EpochEnd | undefined): EpochEnd | undefined {
   if (lastDeleted === undefined || lastDeleted.endOffset <= log.logStart) return lastDeleted;
-  return recordBefore(log, log.logStart) ?? epochEndUpTo(lastDeleted, log.logStart);
+  return recordBefore(log, log.logStart) ?? prefixBelow(lastDeleted, log.logStart);
 }

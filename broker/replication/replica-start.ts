@@ -1,6 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, NO_OFFSET, type Offset } from "#base/ids.ts";
-import { type EpochEnd, epochEndUpTo } from "#contract/log-tail.ts";
+import { prefixBelow } from "#base/log-prefix.ts";
+import type { EpochEnd } from "#contract/log-tail.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import type { Leadership } from "./leader/leadership.ts";
 import { lastDeletedAfterTruncation, recordBefore } from "./last-deleted.ts";
@@ -147,7 +148,7 @@ export class ReplicaStart implements CheckpointedStart {
     this.#replica.log.correctLogStart(offset);
     this.#saved.cut();
     this.#confirmed = offset;
-    this.#lastDeleted = epochEndUpTo(this.#lastDeleted, offset);
+    this.#lastDeleted = prefixBelow(this.#lastDeleted, offset);
   }
 
   /** See Replica.deleteRecords. */

@@ -62,9 +62,3 @@ export function committedEpochOf(tail: LogTail): LeaderEpoch | null {
   const epoch = tail.earlierEpochs?.[0]?.epoch ?? tail.lastEpoch;
   return epoch === NO_EPOCH ? null : epoch;
 }
-
-/** The part of a log prefix that lies below `end`; undefined if that part is empty. */
-export function epochEndUpTo(prefix: EpochEnd | undefined, end: Offset = FIRST_OFFSET): EpochEnd | undefined {
-  if (prefix === undefined || prefix.endOffset <= end) return prefix;
-  return end === FIRST_OFFSET ? undefined : { epoch: prefix.epoch, endOffset: end };
-}

@@ -1,5 +1,6 @@
 import { FIRST_OFFSET, lowerOffset, type Offset } from "#base/ids.ts";
-import { committedEpochOf, type EpochEnd, epochEndUpTo, hasRecords, type LogTail } from "#contract/log-tail.ts";
+import { prefixBelow } from "#base/log-prefix.ts";
+import { committedEpochOf, type EpochEnd, hasRecords, type LogTail } from "#contract/log-tail.ts";
 
 /* Compares the logs of two replicas (docs/adr/0043). A positive result means that `a` should lead, 0 that both may. */
 
@@ -54,7 +55,7 @@ export function provenDeletedEnd(tail: LogTail, { by: other }: { by: LogTail }):
   if (lastDeleted === undefined) return FIRST_OFFSET;
   // Without a high watermark, the last epoch may be that of a damaged end.
   const lastEpochs = tail.highWatermark === undefined ? [] : epochsOf(tail);
-  const known = [epochEndUpTo(tail.lastDeleted, tail.logStart), ...(tail.firstEpochs ?? []), ...lastEpochs];
+  const known = [prefixBelow(tail.lastDeleted, tail.logStart), ...(tail.firstEpochs ?? []), ...lastEpochs];
   const ownEnd = known.findLast((own) => own?.epoch === lastDeleted.epoch)?.endOffset ?? FIRST_OFFSET;
   return [ownEnd, lastDeleted.endOffset, logStart].reduce(lowerOffset);
 }

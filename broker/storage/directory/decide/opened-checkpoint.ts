@@ -1,5 +1,5 @@
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
-import { epochEndUpTo } from "#contract/log-tail.ts";
+import { prefixBelow } from "#base/log-prefix.ts";
 import type { PartitionLog } from "../../partition-log.ts";
 import type { Checkpoint, PreviousRun } from "../../recovery/decide/stored-log.ts";
 import type { PartitionCheckpoint } from "../checkpoint-format.ts";
@@ -53,7 +53,7 @@ export function checkpointAfterRecovery(log: PartitionLog, stored: PartitionChec
     isStartConfirmed: log.logStart === FIRST_OFFSET || (stored !== null && isStartConfirmed(log, stored)),
     // A log that starts elsewhere was reset or truncated after the checkpoint. The stored log start can be below the
     // last deleted record, because it waits for a sync. Other records may then take the offsets between the two.
-    lastDeleted: stored?.logStart === log.logStart ? epochEndUpTo(stored.lastDeleted, log.logStart) : undefined,
+    lastDeleted: stored?.logStart === log.logStart ? prefixBelow(stored.lastDeleted, log.logStart) : undefined,
   };
 }
 
