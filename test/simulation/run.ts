@@ -328,12 +328,16 @@ export class Run {
       const clients = { unacked, multiPartitionConsumer, auditors: this.#auditors };
       why = this.#schemas?.notWhole() ?? this.#mirror?.notWhole() ?? notHealed(this.#facts, clients);
       why ??= this.#groups.notStable() ?? this.#copiers.notWhole(healedMs);
-      why ??= this.#tiering?.notWhole(this.#backup?.namedKeys) ?? this.#backup?.notWhole() ?? null;
-      const orphan = why === null ? (this.#backup?.oldestOrphan() ?? null) : null;
-      if (orphan !== null) why = `the object ${orphan.key} of the backup is an orphan`;
-      // The run is extended only if an orphan of the backup was all that remained within the usual time.
-      if (orphan !== null && this.#nowMs <= untilMs) orphanDueMs = orphan.dueMs;
-      return why === null && this.#nowMs >= this.#least.runMs;
+      if (why !== null) return false;
+      const untiered = this.#tiering?.notWhole(this.#backup?.namedKeys) ?? null;
+      why = typeof untiered === "string" ? untiered : (this.#backup?.notWhole() ?? null);
+      if (why !== null || typeof untiered === "string") return false;
+      const orphan = untiered?.orphanKey ?? this.#backup?.oldestOrphan();
+      if (orphan === undefined) return this.#nowMs >= this.#least.runMs;
+      why = `the object ${orphan} is an orphan`;
+      // The run is extended only if an orphan that the backup expires was all that remained within the usual time.
+      if (this.#nowMs <= untilMs) orphanDueMs = this.#backup?.erasureDueMs(orphan) ?? 0;
+      return false;
     };
     this.#until(() => isWhole() || this.#nowMs > Math.max(untilMs, orphanDueMs), goOn);
     if (!goOn()) return;

@@ -181,18 +181,22 @@ export class SimulatedBackup {
     return null;
   }
 
-  /** The oldest object that no restore point or pin names, and the simulated time by which expiry must delete it. */
-  oldestOrphan(): { readonly key: string; readonly dueMs: number } | null {
+  /** The key of the oldest object of the backup that no restore point or pin names. */
+  oldestOrphan(): string | undefined {
     const generation = [...this.#cluster.oracle.facts.backupGenerations].at(-1);
     const named = this.namedKeys;
     const orphans = [...this.#store.objects].filter(
       ([key]) => key.includes(`/${generation}/`) && !named.has(key) && !this.#history.points.has(key),
     );
     const [oldest] = orphans.sort(([, one], [, other]) => one.modifiedMs - other.modifiedMs);
-    if (oldest === undefined) return null;
-    const [key, { modifiedMs }] = oldest;
+    return oldest?.[0];
+  }
+
+  /** The simulated time by which expiry must delete an orphan. With backup, that includes those of tiered storage. */
+  erasureDueMs(key: string): number {
+    const modifiedMs = this.#store.objects.get(key)?.modifiedMs ?? 0;
     const { windowMs } = this.#setting.plan.backup!.options.settings;
-    return { key, dueMs: modifiedMs - WALL_START_MS + ERASURE_WINDOWS * windowMs };
+    return modifiedMs - WALL_START_MS + ERASURE_WINDOWS * windowMs;
   }
 
   /** After the run: checks all restore points, verifies some, and restores a few. */

@@ -12,8 +12,10 @@ interface StoreFacts {
   readonly unlisted: ReadonlyMap<string, readonly string[]>;
 }
 
-/** What tiered storage has yet to do after the last fault; null if nothing is left. */
-export function notTiered(facts: Facts, oracle: TieringOracle, { named, unlisted }: StoreFacts): string | null {
+/** What tiered storage has yet to do after the last fault: a reason, or only an orphan to delete. Null if nothing. */
+export type Untiered = string | { readonly orphanKey: string } | null;
+
+export function notTiered(facts: Facts, oracle: TieringOracle, { named, unlisted }: StoreFacts): Untiered {
   const needed = new Set(named);
   for (const partition of facts.partitions.values()) {
     const tiering = oracle.tieringOf(partition);
@@ -43,7 +45,7 @@ export function notTiered(facts: Facts, oracle: TieringOracle, { named, unlisted
   const orphan = oracle.store.existing
     .values()
     .find((key) => !needed.has(key) && !oracle.isInherited(key) && !hasReturnedLate(key));
-  return orphan === undefined ? null : `the object ${orphan} is an orphan`;
+  return orphan === undefined ? null : { orphanKey: orphan };
 }
 
 function notUploaded(facts: Facts, partition: PartitionFacts): string | null {

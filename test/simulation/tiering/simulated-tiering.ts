@@ -1,6 +1,6 @@
 import { lookUpOffsets } from "../clients/offset-lookups.ts";
 import { LookupOracle } from "../oracle/invariant-22-lookups.ts";
-import { notTiered } from "../oracle/tiering-at-end.ts";
+import { notTiered, type Untiered } from "../oracle/tiering-at-end.ts";
 import type { TopicPlan } from "../workload.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
 import { type ObjectStoreListener, SimulatedObjectStore } from "../world/object-store.ts";
@@ -65,7 +65,7 @@ export class SimulatedTiering {
   }
 
   /** Null once the uploads have caught up, and the store has no orphans. Restore points and pins name `named`. */
-  notWhole(named: ReadonlySet<string> = new Set()): string | null {
+  notWhole(named: ReadonlySet<string> = new Set()): Untiered {
     const { facts, tiering } = this.#cluster.oracle;
     if (this.#storeFaults.isActive) return "a fault has not ended";
     return notTiered(facts, tiering, { named, unlisted: this.#cluster.objectStore!.unlisted });
