@@ -42,18 +42,9 @@ test("slabs of mixed sizes never overlap, and a full pool gives none", () => {
   expect(pool.usedBytes).toBe(0);
 });
 
-test("small sizes and sizes above one arena get no slab, and take no memory", () => {
+test("small and very large sizes get no slab, and take no memory", () => {
   const pool = newPool();
-  expect([pool.take(127), pool.take(pool.arenaBytes + 1), pool.sizeBytes]).toEqual([null, null, 0]);
-});
-
-test("a slab can fill an arena, which serves other slabs after its release", () => {
-  const pool = newPool();
-  const [whole, other] = [pool.take(pool.arenaBytes)!, pool.take(128)!];
-  expect([whole.bytes.length, pool.take(pool.arenaBytes)]).toEqual([pool.arenaBytes, null]);
-  expect(other.slab.arena).not.toBe(whole.slab.arena);
-  whole.release();
-  expect(pool.take(128)!.slab.arena).toBe(whole.slab.arena);
+  expect([pool.take(127), pool.take(16 * 1024 + 1), pool.sizeBytes]).toEqual([null, null, 0]);
 });
 
 test("an eighth of the pool may wait for sockets, and a shared slab counts once", () => {

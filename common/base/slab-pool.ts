@@ -8,6 +8,7 @@ import { crcMemory, SCRATCH_BYTES } from "./crc32c.ts";
 const PAGE_BYTES = 4096;
 const ARENA_PAGES = 2048;
 const SLAB_PAGES_MIN = 4;
+const SLAB_PAGES_MAX = 512;
 /** The share of a pool that may wait for slow sockets. */
 const WAITING_SHARE = 1 / 8;
 /** Read as a batch's length, four of these bytes exceed every view, so a loop over poisoned batches ends. */
@@ -157,7 +158,7 @@ export class SlabPool {
    * ordinary memory. The lowest free pages are taken, so that the last arenas become empty when the load falls.
    */
   take(sizeBytes: number): Lease | null {
-    if (sizeBytes < this.slabBytesMin || sizeBytes > this.arenaBytes) return null;
+    if (sizeBytes < this.slabBytesMin || sizeBytes > SLAB_PAGES_MAX * this.pageBytes) return null;
     for (let index = 0; index * this.arenaBytes < this.limitBytes; index++) {
       const lease = (this.#arenas[index]?.deref() ?? this.#addArena(index)).take(sizeBytes);
       if (lease !== null) return lease;
