@@ -87,7 +87,7 @@ export interface LogStore {
   removeUnopened(name: StoredName): Promise<void>;
   /** Keeps the folder of a closed log under a name that no partition has. */
   setAside(name: StoredName): Promise<void>;
-  /** Closes the files that nobody has used since the last call. */
+  /** Closes the files that were not read or written since the last call. */
   closeUnused(): Promise<void>;
   /** Lets so many logs sync their files at the same time, as far as the open file limit allows. */
   beginShutdown?(logsAtOnce: number): void;

@@ -141,7 +141,7 @@ export class SimulatedSharers {
     for (const member of this.#members) member.kill();
   }
 
-  /** Readers of coordinators' logs of which nobody reads yet. */
+  /** Starts consumers for the coordinators' internal topics that no other auditor reads. */
   addAuditors(hasGroups: boolean): SimulatedConsumer[] {
     const logs = hasGroups ? [SHARES_TOPIC] : [OFFSETS_TOPIC, SHARES_TOPIC];
     return logs.flatMap((name) => this.#client.addConsumers({ name, partitionCount: LOG_PARTITIONS }, "auditor"));
