@@ -1,13 +1,10 @@
 import { assert } from "#base/assert.ts";
 import { encodeRecord, readRecord } from "#base/checked-record.ts";
 import { type LeaderEpoch, leaderEpoch, NO_EPOCH, type Offset, offset, NO_OFFSET } from "#base/ids.ts";
+import type { EpochEnd } from "#base/log-prefix.ts";
 import { NO_ITEMS } from "#base/empty.ts";
 
-/** The end of an epoch as OffsetForLeaderEpoch answers it; (−1, −1) when unknown. */
-export interface EpochEnd {
-  readonly epoch: LeaderEpoch;
-  readonly endOffset: Offset;
-}
+export type { EpochEnd };
 
 const UNKNOWN_EPOCH_END: EpochEnd = { epoch: NO_EPOCH, endOffset: NO_OFFSET };
 

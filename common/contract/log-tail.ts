@@ -1,10 +1,7 @@
 import { FIRST_OFFSET, type LeaderEpoch, NO_EPOCH, type Offset } from "../base/ids.ts";
+import type { EpochEnd } from "../base/log-prefix.ts";
 
-/** A leader epoch, and the offset after its last record. */
-export interface EpochEnd {
-  readonly epoch: LeaderEpoch;
-  readonly endOffset: Offset;
-}
+export type { EpochEnd };
 
 /** The end of a replica's log. */
 export interface LogTail {
