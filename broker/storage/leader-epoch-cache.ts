@@ -4,6 +4,7 @@ import { type LeaderEpoch, leaderEpoch, NO_EPOCH, type Offset, offset, NO_OFFSET
 import type { EpochEnd } from "#base/log-prefix.ts";
 import { NO_ITEMS } from "#base/empty.ts";
 
+/** As in OffsetForLeaderEpoch, an unknown end is (−1, −1). */
 export type { EpochEnd };
 
 const UNKNOWN_EPOCH_END: EpochEnd = { epoch: NO_EPOCH, endOffset: NO_OFFSET };
