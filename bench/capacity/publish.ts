@@ -56,17 +56,9 @@ function legendOf(result: Result): string {
 }
 
 export function regionsOf(result: Result): Regions {
-  const section = [capacityTable(result), captionOf(result)];
-  if (result.p99MaxMs === undefined) {
-    // Only older versions have published such a run.
-    const single = { ...result, rounds: result.rounds.filter(({ brokers }) => brokers === 1) };
-    const table = capacityTable(single, [16_000]);
-    const readme = `1 KB records, TLS, two consumer groups (≥: saturated client):\n\n${table}`;
-    return { [BENCHMARKS_PAGE]: { capacity: section.join("\n\n") }, [README]: { capacity: readme } };
-  }
   const workload = `Records of 1 KB per second with a p99 under ${result.p99MaxMs} ms, TLS and two consumer groups:`;
   return {
-    [BENCHMARKS_PAGE]: { capacity: [...section, legendOf(result)].join("\n\n") },
+    [BENCHMARKS_PAGE]: { capacity: [capacityTable(result), captionOf(result), legendOf(result)].join("\n\n") },
     [README]: { capacity: `${workload}\n\n${summaryTable(result)}` },
   };
 }

@@ -50,12 +50,7 @@ function subjectOf({ headlines, further }: Published, groups: readonly Row["grou
   const lines = ids.flatMap((id) => linesOf(runOf(id), [id]));
   if (lines.length === 0) return "The published [runs](#runs) have no such figures.";
   const versions = new Set(lines.map(({ id }) => systemsOf(runOf(id))[0]));
-  // Only older versions have published figures with caveats.
-  const hasCaveats = lines.some(({ caveats = [] }) => caveats.length > 0);
-  const legend = hasCaveats
-    ? " The method explains the [caveats](../../bench/README.md#warm-up-and-disturbances)."
-    : "";
-  return `${tableOf(lines)}\n\nMeasured with ${[...versions].join(" and ")} ([runs](#runs)).${legend}`;
+  return `${tableOf(lines)}\n\nMeasured with ${[...versions].join(" and ")} ([runs](#runs)).`;
 }
 
 function readmeTableOf(run: Result): string {
