@@ -83,8 +83,8 @@ test.each(["steal", "foreign", "jit"])("%s time disturbs a round, unless a searc
 
 test("the README has Kafka's rate only for the single broker", () => {
   expect(textOf(README, rounds).match(/^\| \d.*/gm)).toEqual([
-    "| 3 brokers, franz-go | 30,000 | needs more cores |",
-    "| 3 brokers, franz-go, synced | 15,000 | needs more cores |",
+    "| 3 brokers, franz-go | 30,000 | not comparable |",
+    "| 3 brokers, franz-go, synced | 15,000 | not comparable |",
     "| 1 broker, franz-go | 79,000 | 50,000 |",
     "| 1 broker, franz-go, synced | 20,000 | 25,000 |",
   ]);
@@ -124,4 +124,9 @@ test("a disturbed, shortened or incomplete run is not published", () => {
 test("the benchmarks page and the README have the figures of the result file", () => {
   const regions = regionsOf(readResult<Result>(`${root}/${RESULT_FILE}`, "discarded"));
   expect(readRegions(root, regions)).toEqual(regions);
+});
+
+test("the caption names only the clients that have published rounds", () => {
+  const result = { ...published(rounds), setup: "CPU, franz-go 1.0, librdkafka 2.0" };
+  expect(regionsOf(result)[BENCHMARKS_PAGE]!["capacity"]).toContain(": CPU, franz-go 1.0.");
 });

@@ -3,6 +3,8 @@ import path from "node:path";
 import { BENCHMARKS_PAGE, README, type Regions, resultFileOf, writeRegions } from "../report/document.ts";
 import { digits } from "../report/report.ts";
 import { originOf, saveResult } from "../report/run.ts";
+import { PARTITIONS } from "./driver.ts";
+import { CLIENTS } from "./driver-build.ts";
 import type { Options } from "./options.ts";
 import { missingStep } from "./plan.ts";
 import { describeSubject, METHOD, type Result, type Round, roundsOf, type Subject } from "./result.ts";
@@ -36,11 +38,18 @@ export function publishedPart(result: Result, { brokers, clients }: Pick<Options
   return { ...result, rounds: result.rounds.filter(isPublished), discarded: result.discarded.filter(isPublished) };
 }
 
+/** A run's setup names every client, so that `--resume` can add one. */
+function setupOf({ setup, rounds }: Result): string {
+  const unused = CLIENTS.filter((name) => !rounds.some(({ client }) => client === name));
+  const parts = setup.split(", ").filter((part) => !unused.some((name) => part.startsWith(name)));
+  return parts.join(", ");
+}
+
 function captionOf(result: Result): string {
   const { rounds, fsyncMs } = result;
   const steal = Math.max(...rounds.filter(({ purpose }) => purpose !== "overload").map(({ cpu }) => cpu.steal));
   return [
-    originOf(result, { command: "make bench-capacity", file: RESULT_FILE }),
+    originOf({ ...result, setup: setupOf(result) }, { command: "make bench-capacity", file: RESULT_FILE }),
     `The highest steal time of a round was ${percent(steal)}.`,
     ...(fsyncMs === undefined ? [] : [`All brokers share one disk, on which an fsync takes ${digits(fsyncMs)} ms.`]),
   ].join(" ");
@@ -49,14 +58,16 @@ function captionOf(result: Result): string {
 function legendOf(result: Result): string {
   const leads = kafkaLeadsOf(result);
   return [
-    `- **The highest rate** has held for ${METHOD.confirmationFactor * METHOD.seconds} s without a growing backlog,` +
-      " and is found to within 10 %. A *synced* topic has `flush.messages=1`.",
+    `- **The highest rate** was sustained for ${METHOD.confirmationFactor * METHOD.seconds} s` +
+      " without a growing backlog, and is found to within 10 %. A *synced* topic has `flush.messages=1`.",
     ...(leads.length === 0 ? [] : [`- **Kafka is ahead** in ${leads.join("; ")}.`]),
   ].join("\n");
 }
 
 export function regionsOf(result: Result): Regions {
-  const workload = `Records of 1 KB per second with a p99 under ${result.p99MaxMs} ms, TLS and two consumer groups:`;
+  const workload =
+    `Highest rate in records/s with a p99 under ${result.p99MaxMs} ms, ` +
+    `for 1 KB records, ${PARTITIONS} partitions, \`acks=all\`, TLS and two consumer groups:`;
   return {
     [BENCHMARKS_PAGE]: { capacity: [capacityTable(result), captionOf(result), legendOf(result)].join("\n\n") },
     [README]: { capacity: `${workload}\n\n${summaryTable(result)}` },

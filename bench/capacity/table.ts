@@ -114,7 +114,7 @@ function comparisonsOf(result: Result): Comparison[] {
 /** The highest rates. Several of Kafka's JVMs starve on one core, so their rate would give a misleading ratio. */
 export function summaryTable(result: Result): string {
   const rows = comparisonsOf(result).map(({ name, tidemark, kafka }) => {
-    const kafkaCell = tidemark[0]!.brokers === 1 ? rateCell(kafka, result) : "needs more cores";
+    const kafkaCell = tidemark[0]!.brokers === 1 ? rateCell(kafka, result) : "not comparable";
     return [name, rateCell(tidemark, result), kafkaCell];
   });
   return markdownOf(["on one core", NAMES.tidemark, NAMES.kafka], rows);

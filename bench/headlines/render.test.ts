@@ -32,9 +32,14 @@ test("the table names the better system, for losses too", () => {
   expect(pageOf()).toContain("| 8.00 s | 2.00 s | Kafka, 4.0 × |");
 });
 
-test("only a table with an unsettled warm-up has a column of caveats", () => {
-  expect(pageOf()).toContain("| neither | Apache Kafka not settled |");
-  expect(pageOf({ warmUps: [] })).not.toContain("caveats");
+test("a narrow lead does not read as a tie", () => {
+  const figures = { compaction: { Tidemark: [1.04], "Apache Kafka": [1] } };
+  expect(pageOf({ figures })).toContain("| Kafka, 1.04 × |");
+});
+
+test("only a report with an unsettled warm-up has a column of caveats", () => {
+  expect(reportOf(result)).toContain("| neither | Apache Kafka not settled |");
+  expect(reportOf({ ...result, warmUps: [] })).not.toContain("caveats");
 });
 
 test("of several pairs of clusters, the one with the lowest ratio is published, and the caption counts them", () => {

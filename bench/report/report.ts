@@ -59,7 +59,10 @@ function betterOf(row: Row): string {
   const [advantage, winner] = [advantageOf(row), winnerOf(row)];
   if (advantage === undefined) return "–";
   const factor = Math.max(advantage, 1 / advantage);
-  return winner === undefined ? "neither" : `${winner}, ${factor.toFixed(factor < 10 ? 1 : 0)} ×`;
+  if (winner === undefined) return "neither";
+  // With one decimal, a narrow lead would read as a tie.
+  if (factor < 1.1) return `${winner}, ${factor.toFixed(2)} ×`;
+  return `${winner}, ${factor.toFixed(factor < 10 ? 1 : 0)} ×`;
 }
 
 /** The rows as a Markdown table. Kafka's columns, the caveats and the names of groups appear only where needed. */
