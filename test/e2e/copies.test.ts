@@ -1,6 +1,7 @@
-import { cpSync, renameSync } from "node:fs";
+import { renameSync } from "node:fs";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
+import { copyLiveFolder } from "../harness/copy-live-folder.ts";
 import { byKey, LiveSite, linesOf } from "../harness/live-site.ts";
 
 let original: LiveSite;
@@ -16,14 +17,12 @@ afterEach(async () => {
   await original.dispose();
 });
 
-const copied = (): void => cpSync(original.folder, copy.folder, { recursive: true });
-
 test("a copy of a running cluster's folder has its records, and each takes what is written to it alone", async () => {
   await original.started();
   const lines = linesOf(1000);
   await original.produce("t", lines);
   const before = original.clusterFile();
-  copied();
+  copyLiveFolder(original.folder, copy.folder);
   await copy.started();
   expect(byKey(await copy.consume("t"))).toEqual(byKey(lines));
   await copy.produce("t", linesOf(50, 5000));

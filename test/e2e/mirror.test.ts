@@ -1,4 +1,4 @@
-import { cpSync, lstatSync, mkdtempSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, expect, jest, test } from "@jest/globals";
@@ -11,6 +11,7 @@ import { failMirrors } from "../../client/admin/mirror-requests.ts";
 import { type MirroredTopic, mirrorStatus } from "../../client/admin/mirror-status.ts";
 import { createTopics } from "#protocol/apis/19-create-topics.ts";
 import { directDial } from "../../client/network/dial.ts";
+import { copyLiveFolder } from "../harness/copy-live-folder.ts";
 import { LiveSite, linesOf } from "../harness/live-site.ts";
 
 jest.setTimeout(120_000);
@@ -115,7 +116,7 @@ test("two processes at once copy records and transactions with their offsets, fr
   expect(await target.json("transactions", "hanging")).toEqual([]);
 
   // The next test resets the source to this state.
-  cpSync(source.folder, snapshot, { recursive: true, filter: (file) => !lstatSync(file).isSocket() });
+  copyLiveFolder(source.folder, snapshot);
   await Promise.all(["shorter", "rewritten"].map((topic) => source.produce(topic, linesOf(5))));
   await Promise.all([copied("shorter", 5), copied("rewritten", 5)]);
   expect(await Promise.all(mirrors.map((mirror) => target.stop(mirror)))).toEqual([0, 0]);
