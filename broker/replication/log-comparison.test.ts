@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, jest, test } from "@jest/globa
 import { brokerId, controllerEpoch, leaderEpoch, offset } from "#base/ids.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { TestCluster } from "./testing/test-cluster.ts";
+import { KEEPS_ALL } from "./testing/tiered-cluster.ts";
 
 let cluster: TestCluster;
 
@@ -129,6 +130,11 @@ describe("after a deletion, a replica", () => {
 
   test("of an internal topic does not report that record", () => {
     Object.assign(cluster.replica(2), { topic: OFFSETS_TOPIC });
+    expect(reportOf(2)).not.toHaveProperty("lastDeleted");
+  });
+
+  test("of a tiered topic does not report that record", () => {
+    cluster.replica(2).configure({ ...cluster.config, tiering: KEEPS_ALL });
     expect(reportOf(2)).not.toHaveProperty("lastDeleted");
   });
 });

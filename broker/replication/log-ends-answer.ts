@@ -9,6 +9,7 @@ import type { RecordKeeper } from "./follower/record-keeper.ts";
 import { firstEpochsOf, logTailOf } from "./log-tail.ts";
 import type { Replica } from "./replica.ts";
 import { returnedLogOf } from "./returned-logs.ts";
+import { isTiered } from "./tiered/remote-states.ts";
 
 /** The most `firstEpochs` of one log, and of one response, which must fit into a line of the control stream. */
 const FIRST_EPOCHS_MAX = { log: 32, response: 100_000 };
@@ -50,10 +51,13 @@ export function logEndsOf(broker: AskedBroker, query: QueryLogEnds): LogEnds {
 
 /** What shows whether one log contains the records that another log has deleted. */
 function lineageOf(
-  { topic, log, start }: Replica,
+  replica: Replica,
   options: { tail: LogTail; countMax: number },
 ): Pick<LogTail, "lastDeleted" | "firstEpochs"> {
+  const { topic, log, start } = replica;
   // A coordinator deletes records after it has appended them again. A log without those copies must keep them.
   if (isInternalTopic(topic)) return {};
+  // The winner may replace its log with that of the object store, which can have other records at those offsets.
+  if (isTiered(replica)) return {};
   return { lastDeleted: start.lastDeleted, firstEpochs: firstEpochsOf(log, options) };
 }

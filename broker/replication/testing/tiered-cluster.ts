@@ -19,7 +19,7 @@ export const TIERING: TopicTiering = {
   purges: [],
 };
 const RECORD_BYTES = 100;
-const KEEPS_ALL: LogTiering = {
+export const KEEPS_ALL: LogTiering = {
   localRetentionMs: -1,
   localRetentionBytes: -1,
   isCopyDisabled: false,
