@@ -466,6 +466,11 @@ describe("the last deleted record", () => {
     expect(await foundIn(directory)).toEqual([lastDeleted, undefined]);
   });
 
+  test("keeps the offset from which only the follower has deleted records", async () => {
+    const expired = { ...lastDeleted, followerOnlyFrom: offset(0) };
+    expect(await foundIn(await checkpointed(expired))).toEqual([expired, undefined]);
+  });
+
   test("ends at the stored log start, if a later deletion was not yet synced", async () => {
     const directory = await checkpointed({ ...lastDeleted, endOffset: offset(INTACT.start + 1) });
     expect(await foundIn(directory)).toEqual([lastDeleted, undefined]);

@@ -26,6 +26,12 @@ test("a leader names a leader epoch only for offsets that it has deleted", () =>
   expect([0, 5, 25, 26].map((at) => deletedEpochBelow(lastDeleted, offset(at)))).toEqual([undefined, 2, 2, undefined]);
 });
 
+test.each([0, 15])("a truncation keeps a follower's own deletion apart, if the segments start at %i", (copyStart) => {
+  const expired = { ...lastDeleted, followerOnlyFrom: offset(5) };
+  const rest = lastDeletedAfterTruncation(logOf({ copyStart, end: 15 }), expired);
+  expect(rest).toMatchObject({ endOffset: 15, followerOnlyFrom: 5 });
+});
+
 test.each([
   ["at the log start", { end: 25 }, lastDeleted],
   ["below the log start", { end: 15 }, { epoch: 1, endOffset: 15 }],

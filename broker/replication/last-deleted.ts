@@ -1,5 +1,5 @@
 import { FIRST_OFFSET, type LeaderEpoch, NO_EPOCH, type Offset } from "#base/ids.ts";
-import { prefixBelow } from "#base/log-prefix.ts";
+import { type DeletedPrefix, leaderDeletedEnd, prefixBelow } from "#base/log-prefix.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { EpochEnd } from "#contract/log-tail.ts";
 import { type EpochLookup, epochBefore } from "./leader-epochs.ts";
@@ -18,6 +18,23 @@ export function recordBefore(log: DeletingLog, endOffset: Offset): EpochEnd | un
   return epoch === NO_EPOCH || isDamaged ? undefined : { epoch, endOffset };
 }
 
+/** After a follower's own retention has deleted the records below `offset`. */
+export function afterFollowerDeletion(
+  log: DeletingLog,
+  lastDeleted: DeletedPrefix | undefined,
+  offset: Offset,
+): DeletedPrefix | undefined {
+  const record = recordBefore(log, offset);
+  return record && { ...record, followerOnlyFrom: leaderDeletedEnd(lastDeleted) };
+}
+
+/** After a leader has deleted the records below `offset`, which the replica may have deleted before. */
+export function afterLeaderDeletion(lastDeleted: DeletedPrefix | undefined, offset: Offset): DeletedPrefix | undefined {
+  if (lastDeleted?.followerOnlyFrom === undefined || offset <= lastDeleted.followerOnlyFrom) return lastDeleted;
+  const { epoch, endOffset } = lastDeleted;
+  return offset < endOffset ? { epoch, endOffset, followerOnlyFrom: offset } : { epoch, endOffset };
+}
+
 /** The leader epoch that identifies the records below `offset`; undefined unless all are known to be deleted. */
 export function deletedEpochBelow(lastDeleted: EpochEnd | undefined, offset: Offset): LeaderEpoch | undefined {
   const isCovered = lastDeleted !== undefined && offset > FIRST_OFFSET && offset <= lastDeleted.endOffset;
@@ -25,7 +42,11 @@ export function deletedEpochBelow(lastDeleted: EpochEnd | undefined, offset: Off
 }
 
 /** A truncation below the log start frees offsets of deleted records for other records. */
-export function lastDeletedAfterTruncation(log: DeletingLog, lastDeleted: EpochEnd | undefined): EpochEnd | undefined {
+export function lastDeletedAfterTruncation(
+  log: DeletingLog,
+  lastDeleted: DeletedPrefix | undefined,
+): DeletedPrefix | undefined {
   if (lastDeleted === undefined || lastDeleted.endOffset <= log.logStart) return lastDeleted;
-  return recordBefore(log, log.logStart) ?? prefixBelow(lastDeleted, log.logStart);
+  const record = recordBefore(log, log.logStart);
+  return record === undefined ? prefixBelow(lastDeleted, log.logStart) : { ...lastDeleted, ...record };
 }

@@ -1,5 +1,5 @@
 import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
-import type { EpochEnd } from "#contract/log-tail.ts";
+import type { DeletedPrefix } from "#base/log-prefix.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { LogConfig } from "../storage/log-config.ts";
@@ -20,7 +20,7 @@ export interface StoredPartition {
   /** False if the log start was inferred or has no checksum; see ReplicaStart. Omitted: true. */
   readonly isStartConfirmed?: boolean;
   /** See `LogTail.lastDeleted`. */
-  readonly lastDeleted?: EpochEnd | undefined;
+  readonly lastDeleted?: DeletedPrefix | undefined;
 }
 
 /** Names a partition's folder before it is opened. */
@@ -49,7 +49,7 @@ export function isRedundant(row: PartitionRow | undefined, broker: BrokerId): bo
 export interface CheckpointedStart {
   readonly toStore: Offset;
   readonly isConfirmed: boolean;
-  readonly lastDeleted?: EpochEnd | undefined;
+  readonly lastDeleted?: DeletedPrefix | undefined;
 }
 
 /** What checkpoints are written from. */

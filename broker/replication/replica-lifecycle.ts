@@ -162,6 +162,7 @@ export class ReplicaLifecycle {
     replica.syncedReport.forget();
     this.#transition(replica.isRestoring ? "leadRestore" : "lead");
     replica.writes.onLead();
+    replica.start.onLead();
     this.#current.leadership!.advance();
     if (row.missedDeletion?.leaderEpoch === row.leaderEpoch) this.#repeatDeletion(row.missedDeletion.logStart);
     if (row.replicas.length === 1) replica.start.corroborate(log.logStart);

@@ -1,5 +1,6 @@
-import { afterEach, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, describe, expect, jest, test } from "@jest/globals";
 import { offset } from "#base/ids.ts";
+import { leaderDeletedEnd } from "#base/log-prefix.ts";
 import { MemoryStore } from "./testing/memory-store.ts";
 import { TestCluster } from "./testing/test-cluster.ts";
 
@@ -77,6 +78,32 @@ test("the leader and its followers know the last record that retention has delet
   await produce();
   const lastDeleted = { epoch: cluster.row.leaderEpoch, endOffset: 3 };
   expect(IDS.map((id) => cluster.replica(id).start.lastDeleted)).toEqual([lastDeleted, lastDeleted, lastDeleted]);
+});
+
+describe("a follower's own retention", () => {
+  const deletedByLeader = (): number => leaderDeletedEnd(cluster.replica(2).start.lastDeleted);
+
+  beforeEach(async () => {
+    await withRecords();
+    cluster.log(2).retentionStart = 4;
+    await cluster.applyRetention(2, RETENTION);
+  });
+
+  test("counts as a leader's deletion only up to the leader's log start", async () => {
+    const ends = [deletedByLeader()];
+    for (const logStart of [2, 4]) {
+      cluster.replica(1).start.confirm(offset(logStart));
+      await produce();
+      ends.push(deletedByLeader());
+    }
+    expect(ends).toEqual([0, 2, 4]);
+  });
+
+  test("counts as a leader's deletion once that replica leads", async () => {
+    await cluster.elect(2, IDS);
+    await cluster.clock.advance(100);
+    expect(deletedByLeader()).toBe(4);
+  });
 });
 
 test("a log that restarts at a higher offset never ends below that offset, and stores it", async () => {

@@ -1,10 +1,14 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, NO_OFFSET, type Offset } from "#base/ids.ts";
-import { prefixBelow } from "#base/log-prefix.ts";
-import type { EpochEnd } from "#contract/log-tail.ts";
+import { type DeletedPrefix, prefixBelow } from "#base/log-prefix.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import type { Leadership } from "./leader/leadership.ts";
-import { lastDeletedAfterTruncation, recordBefore } from "./last-deleted.ts";
+import {
+  afterFollowerDeletion,
+  afterLeaderDeletion,
+  lastDeletedAfterTruncation,
+  recordBefore,
+} from "./last-deleted.ts";
 import { historyStart } from "./log-history.ts";
 import type { CheckpointedStart, StoredPartition } from "./log-store.ts";
 import type { DeletionDone } from "./leader/record-deletion.ts";
@@ -48,7 +52,7 @@ export class ReplicaStart implements CheckpointedStart {
   /** The log start that recovery found. */
   readonly #recovered: Offset;
   #confirmed: Offset;
-  #lastDeleted: EpochEnd | undefined;
+  #lastDeleted: DeletedPrefix | undefined;
 
   constructor(replica: StartedReplica, stored: Pick<StoredPartition, "isStartConfirmed" | "lastDeleted">) {
     const { isStartConfirmed = true, lastDeleted } = stored;
@@ -60,7 +64,7 @@ export class ReplicaStart implements CheckpointedStart {
   }
 
   /** See `LogTail.lastDeleted`. It outlasts the record's segment, because it is checkpointed with the log start. */
-  get lastDeleted(): EpochEnd | undefined {
+  get lastDeleted(): DeletedPrefix | undefined {
     return this.#lastDeleted;
   }
 
@@ -121,16 +125,38 @@ export class ReplicaStart implements CheckpointedStart {
     return this.#saved.beginSave();
   }
 
-  /** Deletes the records below `offset`. Returns whether the log start moved. */
+  /** Deletes the records below `offset` as the leader, or because a leader has. Returns whether the log start moved. */
   advance(offset: Offset): boolean {
+    const { log } = this.#replica;
+    const isNew = this.#isNewDeletion(offset);
+    this.#lastDeleted = isNew ? recordBefore(log, offset) : afterLeaderDeletion(this.#lastDeleted, offset);
+    return this.#moveTo(offset);
+  }
+
+  /** Deletes the records below `offset` by this replica's own retention, whether it leads or not. */
+  expire(offset: Offset): void {
+    const { log, leadership } = this.#replica;
+    if (leadership !== null) return void this.advance(offset);
+    if (this.#isNewDeletion(offset)) this.#lastDeleted = afterFollowerDeletion(log, this.#lastDeleted, offset);
+    this.#moveTo(offset);
+  }
+
+  /** Retention has already moved the log start, so the log start does not show every new deletion. */
+  #isNewDeletion(offset: Offset): boolean {
+    return offset > this.#confirmed && offset !== this.#lastDeleted?.endOffset;
+  }
+
+  #moveTo(offset: Offset): boolean {
     const { log } = this.#replica;
     const isHigher = offset > log.logStart;
     if (isHigher) log.advanceLogStart(offset);
-    // Retention has already moved the log start, so `isHigher` does not show every new deletion.
-    const isNewDeletion = offset > this.#confirmed && offset !== this.#lastDeleted?.endOffset;
-    if (isNewDeletion) this.#lastDeleted = recordBefore(log, offset);
     this.#confirmed = higherOffset(this.#confirmed, lowerOffset(offset, log.logStart));
     return isHigher;
+  }
+
+  /** A leader's log start applies to all replicas, including what it has deleted as a follower. */
+  onLead(): void {
+    this.#lastDeleted = afterLeaderDeletion(this.#lastDeleted, this.#confirmed);
   }
 
   /** Applies the leader's log start. Returns whether the log start moved. */

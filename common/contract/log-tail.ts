@@ -1,5 +1,5 @@
 import { FIRST_OFFSET, type LeaderEpoch, NO_EPOCH, type Offset } from "../base/ids.ts";
-import type { EpochEnd } from "../base/log-prefix.ts";
+import type { DeletedPrefix, EpochEnd } from "../base/log-prefix.ts";
 
 export type { EpochEnd };
 
@@ -24,7 +24,7 @@ export interface LogTail {
    * `epoch`. That is the leader epoch of the last of them, or a later one. It says nothing about the offsets from
    * `logStart` on. Absent: unknown, as before version 0.7.0.
    */
-  readonly lastDeleted?: EpochEnd | undefined;
+  readonly lastDeleted?: DeletedPrefix | undefined;
   /**
    * The first leader epochs from the log start on, oldest first, as far as they end below `highWatermark`. Without a
    * high watermark, as far as they precede a damaged end. The list may stop earlier.

@@ -210,7 +210,7 @@ const adminRequests: ChecksByTag<AdminRequest, "kind"> = {
 
 const partitionsInEpoch = object({ partitions: list(object({ ...partitionName, leaderEpoch: whole(0) })) });
 
-const epochEnd = object({ epoch: whole(0), endOffset: whole(0) });
+const epochEnd = { epoch: whole(0), endOffset: whole(0) };
 
 const logTail = {
   lastEpoch: whole(-1),
@@ -219,8 +219,8 @@ const logTail = {
   earlierEpochs: optional(list(object({ epoch: whole(-1), endOffset: whole(0) }))),
   missingEnd: optional(whole(0)),
   logStart: optional(whole(0)),
-  lastDeleted: optional(epochEnd),
-  firstEpochs: optional(list(epochEnd)),
+  lastDeleted: optional(object({ ...epochEnd, followerOnlyFrom: optional(whole(0)) })),
+  firstEpochs: optional(list(object(epochEnd))),
   strandedEnd: optional(whole(0)),
   isUnreadable: optional(flag),
 };

@@ -1,8 +1,13 @@
 import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, NO_EPOCH, type Offset, offset } from "#base/ids.ts";
+import type { DeletedPrefix } from "#base/log-prefix.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
-import type { EpochEnd } from "#contract/log-tail.ts";
 import type { MismatchedFollower } from "../../broker/replication/follower/mismatch.ts";
-import { lastDeletedAfterTruncation, recordBefore } from "../../broker/replication/last-deleted.ts";
+import {
+  afterFollowerDeletion,
+  afterLeaderDeletion,
+  lastDeletedAfterTruncation,
+  recordBefore,
+} from "../../broker/replication/last-deleted.ts";
 import { LeaderEpochCache } from "../../broker/storage/leader-epoch-cache.ts";
 
 export interface RecordId {
@@ -17,6 +22,7 @@ export interface Log {
   readonly logStart: Offset;
   /** Of `LogTail.lastDeleted`, which is checkpointed with the log start; −1 if unknown. */
   readonly deletedEpoch: LeaderEpoch;
+  readonly followerOnlyFrom: Offset | undefined;
   readonly syncedEnd: Offset;
   readonly damagedOffset: Offset | null;
 }
@@ -25,6 +31,7 @@ export const emptyLog = (logStart: Offset = FIRST_OFFSET, deletedEpoch: LeaderEp
   epochs: Array.from({ length: logStart }, () => NO_EPOCH),
   logStart,
   deletedEpoch,
+  followerOnlyFrom: undefined,
   syncedEnd: logStart,
   damagedOffset: null,
 });
@@ -63,8 +70,14 @@ export function appended(log: Log, epoch: LeaderEpoch, { isFlushed }: { isFlushe
   return isFlushed === true ? synced(longer) : longer;
 }
 
-export const lastDeletedOf = ({ deletedEpoch, logStart }: Log): EpochEnd | undefined =>
-  deletedEpoch === NO_EPOCH ? undefined : { epoch: deletedEpoch, endOffset: logStart };
+export const lastDeletedOf = ({ deletedEpoch, logStart, followerOnlyFrom }: Log): DeletedPrefix | undefined =>
+  deletedEpoch === NO_EPOCH ? undefined : { epoch: deletedEpoch, endOffset: logStart, followerOnlyFrom };
+
+const withLastDeleted = (log: Log, lastDeleted: DeletedPrefix | undefined): Log => ({
+  ...log,
+  deletedEpoch: lastDeleted?.epoch ?? NO_EPOCH,
+  followerOnlyFrom: lastDeleted?.followerOnlyFrom,
+});
 
 export function truncated(log: Log, end: Offset): Log {
   const rest: Log = {
@@ -75,14 +88,21 @@ export function truncated(log: Log, end: Offset): Log {
     damagedOffset: log.damagedOffset !== null && log.damagedOffset < end ? log.damagedOffset : null,
   };
   if (end >= log.logStart) return rest;
-  return { ...rest, deletedEpoch: lastDeletedAfterTruncation(viewOf(rest), lastDeletedOf(log))?.epoch ?? NO_EPOCH };
+  return withLastDeleted(rest, lastDeletedAfterTruncation(viewOf(rest), lastDeletedOf(log)));
 }
 
+/** A leader has deleted the records. */
 export function deletedBelow(log: Log, logStart: Offset): Log {
-  if (logStart <= log.logStart) return log;
+  if (logStart <= log.logStart) return withLastDeleted(log, afterLeaderDeletion(lastDeletedOf(log), logStart));
+  return withLastDeleted(startingAt(log, logStart), recordBefore(viewOf(log), logStart));
+}
+
+export const expiredOnFollower = (log: Log, logStart: Offset): Log =>
+  withLastDeleted(startingAt(log, logStart), afterFollowerDeletion(viewOf(log), lastDeletedOf(log), logStart));
+
+function startingAt(log: Log, logStart: Offset): Log {
   const damagedOffset = log.damagedOffset !== null && log.damagedOffset >= logStart ? log.damagedOffset : null;
-  const deletedEpoch = recordBefore(viewOf(log), logStart)?.epoch ?? NO_EPOCH;
-  return { ...synced(log, logStart), logStart, deletedEpoch, damagedOffset };
+  return { ...synced(log, logStart), logStart, damagedOffset };
 }
 
 export const withoutDeletedSegments = (log: Log): Log => ({

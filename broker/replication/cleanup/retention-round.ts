@@ -66,7 +66,7 @@ async function expire(
     const isDeletedOnly = isTiered(replica) && !replica.isLeading;
     const end = await log.expireSegments({ ...options, highWatermark, deletedEnd: start.confirmed, isDeletedOnly });
     if (end === null) return log.keptStart > start.propagated && !start.isSaved ? log.copyStart : null;
-    start.advance(end);
+    start.expire(end);
     if (log.logStart > logStart) replica.onRetention();
     return end;
   } catch (error) {

@@ -16,7 +16,7 @@ export interface TieredReplica {
   readonly topic: string;
   readonly partition: number;
   readonly log: PartitionLog;
-  readonly start: Pick<ReplicaStart, "advance" | "confirmed" | "whenSaved" | "resetLog">;
+  readonly start: Pick<ReplicaStart, "advance" | "expire" | "confirmed" | "whenSaved" | "resetLog">;
   readonly highWatermark: Offset;
   readonly completeness: Completeness;
   /** From the topic's row; null if the topic has never been tiered. */
@@ -72,7 +72,7 @@ export async function forgetRemote(replica: TieredReplica): Promise<void> {
   }
   // Local retention or a repair that is in progress may move the local log start again.
   while (mustForgetRemote(replica) && !log.hasFailed && !log.isClosed) {
-    if (log.localStart > log.logStart) start.advance(log.localStart);
+    if (log.localStart > log.logStart) start.expire(log.localStart);
     replica.onRetention();
     await start.whenSaved();
     if (log.localStart <= log.logStart) await log.clearRemote();

@@ -1,8 +1,8 @@
 import { textOf } from "#base/checked-file.ts";
 import { crc32c } from "#base/crc32c.ts";
 import type { LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
+import type { DeletedPrefix } from "#base/log-prefix.ts";
 import { type Check, list, nullable, object, optional, text, whole } from "#base/shape.ts";
-import type { EpochEnd } from "../leader-epoch-cache.ts";
 import { type DirectoryState, directoryStateShape } from "./directory-record.ts";
 import { type Mark, MARKS } from "./kafka-checkpoint.ts";
 import { type StoredWal, storedWalShape } from "./stored-wal.ts";
@@ -42,7 +42,7 @@ export interface PartitionCheckpoint {
   /** See ReplicaStart. */
   readonly isStartConfirmed: boolean;
   /** See `LogTail.lastDeleted`. */
-  readonly lastDeleted?: EpochEnd | undefined;
+  readonly lastDeleted?: DeletedPrefix | undefined;
 }
 
 export type FolderOffsets = readonly (readonly [folder: string, offset: Offset])[];
@@ -60,9 +60,11 @@ interface Header {
   readonly wal?: StoredWal;
 }
 
+type StoredPrefix = readonly [folder: string, epoch: LeaderEpoch, endOffset: Offset, followerOnlyFrom?: Offset];
+
 interface CheckpointsHeader extends Header {
   /** The checksums have no second copy of these: a log comparison also works without them. */
-  readonly lastDeleted?: readonly (readonly [folder: string, epoch: LeaderEpoch, endOffset: Offset])[];
+  readonly lastDeleted?: readonly StoredPrefix[];
 }
 
 export interface CheckpointsFile {
@@ -92,8 +94,12 @@ const header = {
   missingEnds: optional(list(folderOffset)),
   wal: optional(storedWalShape),
 };
-const folderEpochEnd: Check = (value) => folderOffset(value) && Number.isSafeInteger((value as unknown[])[2]);
-const checkpointsHeader = object({ ...header, lastDeleted: optional(list(folderEpochEnd)), bodyCrc: whole(0) });
+const storedPrefix: Check = (value) => {
+  if (!folderOffset(value)) return false;
+  const [, , endOffset, followerOnlyFrom = 0] = value as unknown[];
+  return Number.isSafeInteger(endOffset) && Number.isSafeInteger(followerOnlyFrom);
+};
+const checkpointsHeader = object({ ...header, lastDeleted: optional(list(storedPrefix)), bodyCrc: whole(0) });
 const checksumsHeader = object({
   ...header,
   crcs: object(Object.fromEntries(MARKS.map((mark) => [mark, nullable(whole(0))]))),
@@ -120,9 +126,12 @@ export function encodeCheckpoints(head: Header, entries: ReadonlyMap<string, Par
 }
 
 function lastDeletedOf(entries: ReadonlyMap<string, PartitionCheckpoint>): CheckpointsHeader["lastDeleted"] {
-  const records: [string, LeaderEpoch, Offset][] = [];
+  const records: StoredPrefix[] = [];
   for (const [folder, { lastDeleted }] of entries) {
-    if (lastDeleted !== undefined) records.push([folder, lastDeleted.epoch, lastDeleted.endOffset]);
+    if (lastDeleted === undefined) continue;
+    const { epoch, endOffset, followerOnlyFrom } = lastDeleted;
+    const prefix = [folder, epoch, endOffset] as const;
+    records.push(followerOnlyFrom === undefined ? prefix : [...prefix, followerOnlyFrom]);
   }
   return records.length === 0 ? undefined : records;
 }

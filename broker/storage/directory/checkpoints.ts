@@ -26,6 +26,7 @@ const isSame = (one: PartitionCheckpoint, other: PartitionCheckpoint): boolean =
   one.missingEnd === other.missingEnd &&
   one.lastDeleted?.epoch === other.lastDeleted?.epoch &&
   one.lastDeleted?.endOffset === other.lastDeleted?.endOffset &&
+  one.lastDeleted?.followerOnlyFrom === other.lastDeleted?.followerOnlyFrom &&
   one.cleanedEnd === other.cleanedEnd &&
   one.topicId === other.topicId &&
   one.isVerified === other.isVerified &&

@@ -148,6 +148,14 @@ describe("if only a replica that was out of sync has deleted some records of the
     expect(elect(afterPowerLoss(), { 1: log, 2: longer })).toMatchObject({ leader: 1, missedDeletion: { logStart } });
   });
 
+  test.each([
+    [0, undefined],
+    [4, 4],
+  ])("a lossy election ignores that follower's own retention from offset %i on", (from, logStart) => {
+    const expired = { ...proven, lastDeleted: { ...proven.lastDeleted, followerOnlyFrom: offset(from) } };
+    expect(elect(afterPowerLoss(), { 1: winner, 2: expired }).missedDeletion?.logStart).toBe(logStart);
+  });
+
   test("a lossy election does not adopt the deletion of records of another leader epoch", () => {
     const replaced = { ...other, lastDeleted: epochEnd({ epoch: 1, end: 10 }) };
     expect(elect(afterPowerLoss(), { 1: winner, 2: replaced }).missedDeletion).toBeUndefined();

@@ -1,4 +1,5 @@
 import { type BrokerId, FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
+import { leaderDeletedEnd } from "#base/log-prefix.ts";
 import { anyLossBefore, bothLosses, type KnownLoss, lossOf } from "#contract/known-loss.ts";
 import { committedEpochOf } from "#contract/log-tail.ts";
 import { isLastMember, lastKnownElrOf } from "#contract/replica-standing.ts";
@@ -100,6 +101,12 @@ function deletedEndOf(findings: Findings, best: ReplicaEnd): Offset {
   const logStarts = ends.filter(isCurrentMember).map(({ logStart = FIRST_OFFSET }) => logStart);
   // Without a lossy election, the members have every confirmed deletion.
   const mayHaveLoss = row.lossyEpoch !== undefined || !isCleanElection(findings);
-  const provenEnds = mayHaveLoss ? ends.map((end) => provenDeletedEnd(best, { by: end })) : [];
+  const provenEnds = mayHaveLoss ? ends.map((end) => adoptableEnd(row, best, end)) : [];
   return [...logStarts, ...provenEnds].reduce(higherOffset, FIRST_OFFSET);
+}
+
+/** The own retention of a follower that was out of sync may have had an outdated config, so it does not count. */
+function adoptableEnd(row: PartitionRow, best: ReplicaEnd, end: ReplicaEnd): Offset {
+  const provenEnd = provenDeletedEnd(best, { by: end });
+  return isLastMember(row, end.broker) ? provenEnd : lowerOffset(provenEnd, leaderDeletedEnd(end.lastDeleted));
 }

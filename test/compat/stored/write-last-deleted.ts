@@ -16,7 +16,7 @@ folder.noteCheckpoint(FOLDER, {
   cleanedEnd: offset(0),
   recoveryPoint: offset(6),
   highWatermark: offset(6),
-  lastDeleted: { epoch: leaderEpoch(3), endOffset: offset(4) },
+  lastDeleted: { epoch: leaderEpoch(3), endOffset: offset(4), followerOnlyFrom: offset(2) },
   isVerified: true,
   isStartConfirmed: true,
 });

@@ -12,6 +12,7 @@ import { PARTITION } from "../controller.ts";
 import {
   copyStartOf,
   deletedBelow,
+  expiredOnFollower,
   endOf,
   hasIntact,
   intactRecordsOf,
@@ -58,7 +59,7 @@ export function* copySteps(world: World, broker: Broker): Generator<Step> {
 }
 
 /** Each replica checks retention at its own time, and has its own segment boundaries. */
-function* retentionSteps({ id, log, highWatermark }: Broker): Generator<Step> {
+function* retentionSteps({ id, log, highWatermark, leadership }: Broker): Generator<Step> {
   const committed = recordsOf(log).filter(({ offset }) => offset < highWatermark);
   for (const [at, { offset }] of committed.entries()) {
     const logStart = plusRecords(offset, 1);
@@ -67,7 +68,7 @@ function* retentionSteps({ id, log, highWatermark }: Broker): Generator<Step> {
       uses: "retentions",
       run(next) {
         noteDeletion(next, committed.slice(0, at + 1));
-        next.broker(id).log = deletedBelow(log, logStart);
+        next.broker(id).log = leadership === null ? expiredOnFollower(log, logStart) : deletedBelow(log, logStart);
       },
     };
   }

@@ -84,8 +84,8 @@ export function judgeDirectory(files: DirectoryFiles): Judgement {
   const found = hasOlderVersionRun ? ofOlderVersion(files, main) : ofThisVersion(files, { main, sums }, confirmed);
   addOffsets(found, "syncedEnd", header?.syncedEnds);
   addOffsets(found, "missingEnd", header?.missingEnds);
-  for (const [folder, epoch, endOffset] of main?.header?.lastDeleted ?? []) {
-    addToVerified(found, folder, { lastDeleted: { epoch, endOffset } });
+  for (const [folder, epoch, endOffset, followerOnlyFrom] of main?.header?.lastDeleted ?? []) {
+    addToVerified(found, folder, { lastDeleted: { epoch, endOffset, followerOnlyFrom } });
   }
   const problems = [...found.problems];
   const owner = ownerOf(meta, { stored: state?.owner ?? null, hasOlderVersionRun });
