@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { brokerId, controllerEpoch } from "#base/ids.ts";
+import { brokerId, controllerEpoch, leaderEpoch, offset } from "#base/ids.ts";
 import { anyLossBefore, lossOf } from "#contract/known-loss.ts";
 import type { LogTail } from "#contract/log-tail.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -76,4 +76,14 @@ test("a log start from before a lossy election deletes no later record", () => {
   const row = recoverAndElect(afterLossyElection(), { 1: committed({ epoch: 9, end: 30 }), 2: emptied({ at: 25 }) });
   expect(row.leader).toBe(1);
   expect(row.missedDeletion).toBeUndefined();
+});
+
+test.each([
+  ["a leader's deletion", undefined, 10],
+  ["no retention of a follower, which may have been out of sync", offset(0), undefined],
+])("after a lossy election and a recovery, the winner adopts %s", (_, followerOnlyFrom, logStart) => {
+  const lastDeleted = { epoch: leaderEpoch(0), endOffset: offset(10), followerOnlyFrom };
+  const follower = { ...emptied({ at: 10 }), lastDeleted };
+  const row = recoverAndElect(afterLossyElection(), { 1: committed({ epoch: 0, end: 20 }), 2: follower });
+  expect([row.leader, row.missedDeletion?.logStart]).toEqual([1, logStart]);
 });

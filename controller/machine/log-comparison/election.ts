@@ -108,5 +108,6 @@ function deletedEndOf(findings: Findings, best: ReplicaEnd): Offset {
 /** The own retention of a follower that was out of sync may have had an outdated config, so it does not count. */
 function adoptableEnd(row: PartitionRow, best: ReplicaEnd, end: ReplicaEnd): Offset {
   const provenEnd = provenDeletedEnd(best, { by: end });
-  return isLastMember(row, end.broker) ? provenEnd : lowerOffset(provenEnd, leaderDeletedEnd(end.lastDeleted));
+  const wasInSync = isLastIsrKnown(row) && isLastMember(row, end.broker);
+  return wasInSync ? provenEnd : lowerOffset(provenEnd, leaderDeletedEnd(end.lastDeleted));
 }

@@ -39,7 +39,8 @@ export function* followerSteps(world: World, follower: Broker): Generator<Step> 
     const label = (): string => `broker ${id} compares its log with that of leader ${leader.id}`;
     yield { label, isAutomatic: true, run: (next) => open(next, channelIn(next)) };
   }
-  const hasMarks = follower.highWatermark >= leader.highWatermark && log.logStart >= leader.log.logStart;
+  const hasStart = Math.min(log.logStart, log.followerOnlyFrom ?? Infinity) >= leader.log.logStart;
+  const hasMarks = follower.highWatermark >= leader.highWatermark && hasStart;
   if (isAligned && endOf(log) >= copyStartOf(leader.log) && !(hasMarks && ackedEnd === endOf(leader.log))) {
     const label = (): string => `broker ${id} replicates from leader ${leader.id}`;
     yield { label, isAutomatic: true, run: (next) => replicate(next, channelIn(next)) };
