@@ -378,7 +378,7 @@ export class Parser implements ParsedText {
 }
 
 /** Each proto3 field with the label `optional` gets a oneof, with the name that protoc chooses. */
-function addSyntheticOneofs(message: wkt.DescriptorProto): void {
+export function addSyntheticOneofs(message: wkt.DescriptorProto): void {
   const names = new Set([...message.field, ...message.oneofDecl].map(({ name }) => name));
   for (const field of message.field) {
     if (!field.proto3Optional) continue;

@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
+import { clone, toBinary } from "@bufbuild/protobuf";
+import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 import { isTidemarkError } from "#base/errors.ts";
 import type { SchemaType } from "#contract/registry.ts";
 import { languages } from "#schemas/languages.ts";
+import { elementsOf } from "#schemas/protobuf/descriptors.ts";
+import { protobuf as protobufLanguage } from "#schemas/protobuf/language.ts";
+import { addSyntheticOneofs } from "#schemas/protobuf/parser.ts";
 import { REFERENCES, VALID } from "#schemas/protobuf/testing/examples.ts";
 import { generatedFile, mutatedFile } from "#schemas/protobuf/testing/generated-file.ts";
 import type { CanonicalSchema, SchemaLanguage, SchemaSource } from "#schemas/schema-language.ts";
@@ -47,13 +52,36 @@ function checked(language: SchemaLanguage<unknown>, source: SchemaSource): unkno
   };
   try {
     assert.deepEqual(reparsed(canonical.text), canonical);
-    for (const form of isValid ? (["text", "serialized"] as const) : [])
-      assert.equal(reparsed(language.print(schema, form)).normalized, canonical.normalized);
+    if (!isValid) return schema;
+    assert.equal(reparsed(language.print(schema, "serialized")).normalized, canonical.normalized);
+    const expectedOfText = canonical.form === "text" ? canonical : withOneofNamesOfProtoc(source);
+    assert.equal(reparsed(language.print(schema, "text")).normalized, expectedOfText.normalized);
   } catch (cause) {
     // BAD_INPUT would pass as the declared error.
     throw isTidemarkError(cause) ? new Error("an accepted schema was rejected later", { cause }) : cause;
   }
   return schema;
+}
+
+/** Text cannot name a synthetic oneof. The name counts nevertheless, because stored fingerprints include it. */
+function withOneofNamesOfProtoc(descriptor: SchemaSource): CanonicalSchema {
+  const file = clone(FileDescriptorProtoSchema, protobufLanguage.parse(descriptor).file);
+  for (const { kind, proto } of elementsOf(file)) {
+    if (kind !== "message") continue;
+    proto.oneofDecl.length -= proto.field.filter(({ proto3Optional }) => proto3Optional).length;
+    addSyntheticOneofs(proto);
+  }
+  const text = Buffer.from(toBinary(FileDescriptorProtoSchema, file)).toString("base64");
+  return protobufLanguage.canonical(protobufLanguage.parse({ ...descriptor, text }));
+}
+
+function descriptorWithOtherOneofName(): Buffer<ArrayBuffer> {
+  const { file } = protobufLanguage.parse({
+    text: 'syntax = "proto3"; message M { optional int32 a = 1; }',
+    references: [],
+  });
+  file.messageType[0]!.oneofDecl[0]!.name = "_b";
+  return Buffer.from(toBinary(FileDescriptorProtoSchema, file));
 }
 
 interface Kind {
@@ -113,6 +141,7 @@ export function schemaTargets(): Target[] {
     const schema = languages.PROTOBUF.parse({ ...protobuf, text });
     return Buffer.from(languages.PROTOBUF.print(schema, "serialized"), "base64");
   });
+  descriptors.push(descriptorWithOtherOneofName());
   const json = JSON_SCHEMAS.map((schema) => `${JSON.stringify(schema)}\n${JSON.stringify(schema)}`);
   const kinds: Kind[] = [
     { name: "Avro schemas", type: "AVRO", references: [], separator: "\n", samples: avroSamples() },
