@@ -68,7 +68,8 @@ export async function ofMaven(name: string, main: readonly string[]): Promise<In
   if (!done.ok) return done;
   const classes = `${path.join(done.folder, "classes")}:${libraries}`;
   const logging = `-Dlog4j2.configurationFile=${path.join(sourceOf("java"), "log4j2.properties")}`;
-  const args = [...SMALL_JVM, "-Xmx256m", logging, "-cp", classes, ...main];
+  // JVMs in different PID namespaces can claim the same performance data file, and then print a warning to stdout.
+  const args = [...SMALL_JVM, "-XX:-UsePerfData", "-Xmx256m", logging, "-cp", classes, ...main];
   const version = versionIn(name, "pom.xml", /<\w+\.version>(.*?)</);
   return { ok: true, version, command: { file: "java", args } };
 }
