@@ -64,7 +64,7 @@ export function addDeadLetterMetrics(metrics: Metrics, writer: Pick<LetterWriter
   );
   metrics.gauge(
     "tidemark_share_waiting_dead_letters",
-    "Records that a share group has given up, and whose dead letters cannot be written.",
+    "Records that a share group no longer delivers, and whose dead letters cannot be written.",
     () =>
       Array.from(
         Map.groupBy(writer.waiting, ({ cause }) => cause),
