@@ -10,15 +10,20 @@ import { MemoryDisk } from "../../../broker/storage/testing/memory-disk.ts";
 
 const disk = new MemoryDisk();
 const folder = await DataFolder.open({ disk, random: seededRandom(1), clusterId: "c1", brokerId: brokerId(1) });
-folder.noteCheckpoint(FOLDER, {
+const checkpoint = {
   topicId: TOPIC_ID,
   logStart: offset(4),
   cleanedEnd: offset(0),
   recoveryPoint: offset(6),
   highWatermark: offset(6),
-  lastDeleted: { epoch: leaderEpoch(3), endOffset: offset(4), followerOnlyFrom: offset(2) },
+  lastDeleted: { epoch: leaderEpoch(3), endOffset: offset(4) },
   isVerified: true,
   isStartConfirmed: true,
+};
+folder.noteCheckpoint(FOLDER, checkpoint);
+folder.noteCheckpoint("orders-1", {
+  ...checkpoint,
+  lastDeleted: { ...checkpoint.lastDeleted, followerOnlyFrom: offset(2) },
 });
 await folder.begin();
 
