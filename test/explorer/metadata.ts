@@ -57,6 +57,7 @@ function lead(world: World, broker: Broker): void {
   broker.leadership = { epochStart: endOf(broker.log), ...end, followers, pendingIsr: null };
   broker.alignedEpoch = lossyEpoch;
   lowerMissingEnd(broker, broker.highWatermark);
+  // Models `ReplicaStart.onLead`.
   broker.log = deletedBelow(broker.log, broker.log.logStart);
   if (missedDeletion === undefined) return;
   broker.log = deletedBelow(broker.log, lowerOffset(missedDeletion.logStart, endOf(broker.log)));
