@@ -12,15 +12,16 @@ export const WRITERS = [
   "dcda1dd",
   "4fb9bcd",
   "4770da8",
+  "69ca4b0f",
 ] as const;
 export type Writer = (typeof WRITERS)[number];
 
 /** The writers that support tiered storage and backup. */
 export const STORE_WRITERS: readonly Writer[] = WRITERS.filter((writer) => writer !== "2a462ab");
 
-/** For tests that start a cluster, which is slow: later releases store groups, users and plain topics as 0.3.0 does. */
+/** For tests that start a cluster, which is slow: 0.4.0 to 0.6.0 store groups, users and topics as 0.3.0 does. */
 export const CLUSTER_WRITERS: readonly Writer[] = WRITERS.filter(
-  (writer) => WRITERS.indexOf(writer) <= WRITERS.indexOf("89f553c"),
+  (writer) => WRITERS.indexOf(writer) <= WRITERS.indexOf("89f553c") || writer === "69ca4b0f",
 );
 
 export const fixtureOf = (writer: Writer, name: string): string =>

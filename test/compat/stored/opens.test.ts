@@ -61,7 +61,10 @@ async function hasPreferredLeaders(site: LiveSite): Promise<boolean> {
   return (await site.status()).partitions.every(({ leader, replicas }) => leader === replicas[0]);
 }
 
-const WITH_CHECKSUMS = ["aefc575/stopped", "aefc575/killed", "89f553c/stopped", "89f553c/killed"];
+const WITH_CHECKSUMS = ["aefc575", "89f553c", "69ca4b0f"].flatMap((writer) => [
+  `${writer}/stopped`,
+  `${writer}/killed`,
+]);
 
 describe.each(["stopped", "killed", "2a462ab/stopped", ...WITH_CHECKSUMS])("the stored cluster %s", (name) => {
   test("opens with every record, offset, commit and setting", async () => {

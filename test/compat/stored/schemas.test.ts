@@ -15,7 +15,7 @@ async function load(file: string): Promise<{ scene: RegistryScene; responses: un
   return { scene: await RegistryScene.start({ log }), responses };
 }
 
-test.each([WRITERS[0], "dcda1dd", "4fb9bcd", "4770da8"] as const)(
+test.each([WRITERS[0], "dcda1dd", "4fb9bcd", "4770da8", "69ca4b0f"] as const)(
   "written by %s: schemas keep their ids, GUIDs, fingerprints, deletions and settings",
   async (writer) => {
     const { scene, responses } = await load(fixtureOf(writer, "schemas.json"));

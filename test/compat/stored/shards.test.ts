@@ -22,6 +22,8 @@ test.each([
   { file: "4fb9bcd/journal.json", format: 6, topics: 4 },
   { file: "4770da8/shards.json", format: 1, topics: 2 },
   { file: "4770da8/journal.json", format: 6, topics: 4 },
+  { file: "69ca4b0f/shards.json", format: 1, topics: 2 },
+  { file: "69ca4b0f/journal.json", format: 6, topics: 4 },
 ])("MetadataShards of format $format ($file) are read whole, and a controller goes on with them", async (fixture) => {
   const stored = JSON.parse(readFileSync(path.join(import.meta.dirname, fixture.file), "utf8")) as StoredShards;
   const api = new FakeApi();
