@@ -149,11 +149,11 @@ compat-listeners: setup ## Check that no released operator creates load balancer
 	@$(NODE) test/compat/listeners.ts
 
 .PHONY: compat-roll
-compat-roll: setup ## Test a rolling upgrade and rollback while clients write (FROM=14566eb selects the old release; S=roll omits the checks that ignore FROM)
+compat-roll: setup ## Test a rolling upgrade and rollback while clients write (FROM=COMMIT selects the release)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/compat/roll.ts --from $(FROM)
-	@$(if $(filter roll,$(S)),,$(NODE) test/compat/schemas.ts)
-	@$(if $(filter roll,$(S)),,$(NODE) test/compat/mirroring.ts)
-	@$(if $(filter roll,$(S)),,$(NODE) test/compat/demotion.ts)
+	@$(NODE) test/compat/schemas.ts
+	@$(NODE) test/compat/mirroring.ts
+	@$(NODE) test/compat/demotion.ts
 	@$(NODE) test/simulation/store/main.ts --seeds 20 --quiet --from $(FROM)
 
 .PHONY: compat-roll-ci
@@ -207,7 +207,7 @@ explore: setup ## Check one partition's writes, faults and elections in bounded 
 	@$(NODE) test/explorer/main.ts $(ARGS)
 
 .PHONY: sim-store
-sim-store: setup ## Simulate controllers that share MetadataShards (SEED, SEEDS; ARGS=--released adds old versions)
+sim-store: setup ## Simulate controllers that share MetadataShards (SEED, SEEDS; ARGS=--from=COMMIT adds a release)
 	@$(NODE) test/simulation/store/main.ts --seed $(SEED) --seeds $(SEEDS) $(ARGS)
 
 .PHONY: sim-mirror

@@ -3,8 +3,8 @@ name: tidemark
 description: Kubernetes operator for Tidemark, a replicated log that speaks the Kafka protocol
 type: application
 # `make chart` copies both versions from package.json.
-version: 0.7.0
-appVersion: 0.7.0
+version: 0.8.0
+appVersion: 0.8.0
 kubeVersion: ">=1.31.0-0"
 keywords: [kafka, log, streaming, operator]
 annotations:

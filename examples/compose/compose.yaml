@@ -2,7 +2,7 @@
 # The schema registry is at http://localhost:8082 and http://kafka:8082.
 services:
   kafka:
-    image: ${TIDEMARK_IMAGE:-docker.io/local/tidemark:0.7.0}
+    image: ${TIDEMARK_IMAGE:-docker.io/local/tidemark:0.8.0}
     ports:
       - "127.0.0.1:9092:9092"
       - "127.0.0.1:8082:8082"
@@ -19,7 +19,7 @@ services:
 
   # Replace this service with your application. It prints the records of `orders`.
   consumer:
-    image: ${TIDEMARK_IMAGE:-docker.io/local/tidemark:0.7.0}
+    image: ${TIDEMARK_IMAGE:-docker.io/local/tidemark:0.8.0}
     command: [consume, orders, --group, example, --bootstrap, "kafka:19092"]
     restart: on-failure
     # The image's health check is for a cluster.

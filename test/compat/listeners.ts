@@ -101,11 +101,10 @@ for (const release of RELEASES) {
     assert.deepEqual(exposed, [], `${release} with ${name} creates public Services`);
     process.stdout.write(`compat-listeners: ${release} with ${name}: only ClusterIP Services (${reason})\n`);
   }
-  // The control: the check must notice public Services. Releases before 0.3.0 create them for any unknown type.
-  const exposesUnknownTypes = RELEASES.indexOf(release) < RELEASES.indexOf("89f553c");
-  const listeners = LISTENERS.map(({ expose, ...listener }) => ({
+  // The control: the check must notice public Services.
+  const listeners = LISTENERS.map(({ expose: _, ...listener }) => ({
     ...listener,
-    type: exposesUnknownTypes ? expose?.type : "loadbalancer",
+    type: "loadbalancer",
     advertisedHost: "{pod}.a.test",
   }));
   const control = await rollBack(directory, objects, { ...spec, listeners });

@@ -12,7 +12,7 @@ import { complaints, type Difference, differences, type Surface } from "./surfac
  * running processes, and takes a second.
  *
  * `released/COMMIT/` is written by `node test/compat/main.ts --write COMMIT`, run in a checkout of that commit with
- * this directory copied into it.
+ * this directory copied into it. Then remove from make.json the targets that the user docs do not show.
  */
 
 type Collect = (released: Surface | null) => Surface | Promise<Surface>;

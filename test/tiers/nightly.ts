@@ -34,12 +34,7 @@ const kubernetes = (name: string, scenarios: string, needs: Suite["needs"] = [])
   ],
 });
 
-/** The checks of schemas, mirroring and demotion select their own releases, so one step is enough for them. */
-const rollFrom = (release: string): Step => ({
-  target: "compat-roll",
-  label: release,
-  variables: { FROM: release, ...(release !== NEWEST_RELEASE && { S: "roll" }) },
-});
+const rollFrom = (release: string): Step => ({ target: "compat-roll", label: release, variables: { FROM: release } });
 
 /** A date has more walks than other seeds. */
 const firstWalkOf = (firstSeed: number): number => (firstSeed / SEEDS_PER_DATE) * WALK_COUNTS.large;
@@ -55,7 +50,7 @@ const seededParts = (SEED: number): readonly Suite[] => [
         label,
         variables: { SEED, SEEDS: 10, ARGS: `--with ${label} --quiet` },
       })),
-      { target: "sim-store", variables: { SEED, SEEDS: 100, ARGS: "--released --quiet" } },
+      { target: "sim-store", variables: { SEED, SEEDS: 100, ARGS: `--from ${NEWEST_RELEASE} --quiet` } },
       { target: "sim-mirror", variables: { SEED, SEEDS: 60, ARGS: "--quiet --keep-going --coverage" } },
       { target: "sim-restores", variables: { ARGS: `100 ${SEED + 500}` } },
       { target: "sim-backup-age", variables: { ARGS: `--seed ${SEED}` } },

@@ -14,7 +14,7 @@ import (
 )
 
 // Testcontainers' Kafka module needs the development image.
-var image = cmp.Or(os.Getenv("TIDEMARK_IMAGE"), "docker.io/local/tidemark:0.7.0") + "-dev"
+var image = cmp.Or(os.Getenv("TIDEMARK_IMAGE"), "docker.io/local/tidemark:0.8.0") + "-dev"
 
 func TestGreetingArrives(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)

@@ -5,7 +5,7 @@ import { KafkaContainer } from "@testcontainers/kafka";
 import { Kafka } from "kafkajs";
 import { bootstrapServerOf, schemaRegistryUrlOf, TidemarkContainer } from "./tidemark-container.ts";
 
-const IMAGE = process.env["TIDEMARK_IMAGE"] ?? "docker.io/local/tidemark:0.7.0";
+const IMAGE = process.env["TIDEMARK_IMAGE"] ?? "docker.io/local/tidemark:0.8.0";
 
 async function exchangeGreeting(bootstrapServer: string): Promise<void> {
   const kafka = new Kafka({ brokers: [bootstrapServer] });

@@ -1,12 +1,12 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import path from "node:path";
-import { OLDEST_RELEASE } from "../../harness/releases.ts";
 import { root } from "../../harness/root.ts";
 import { importEverywhere } from "./cluster/cluster.ts";
 import { cacheFolder } from "../../harness/kubernetes/settings.ts";
 import { run } from "../../harness/kubernetes/shell.ts";
 
-export const EARLIER_REVISION: string = OLDEST_RELEASE;
+/** The first build of 0.1.0. */
+export const EARLIER_REVISION = "14566eb";
 
 export interface EarlierChart {
   readonly chart: string;
@@ -25,7 +25,7 @@ export async function earlierChart(revision = EARLIER_REVISION): Promise<Earlier
   symlinkSync(path.join(root, "node_modules"), path.join(folder, "node_modules"));
   const { version } = JSON.parse(readFileSync(path.join(folder, "package.json"), "utf8")) as { version: string };
   // The two oldest releases have the same version, and so the same default tag.
-  const tag = revision === OLDEST_RELEASE ? `e2e-${revision}` : version;
+  const tag = revision === EARLIER_REVISION ? `e2e-${revision}` : version;
   const image = path.join(folder, "image.tar");
   // Releases up to 0.3.0 have the build script in charts/.
   const tools = existsSync(path.join(folder, "tools")) ? "tools" : "charts";

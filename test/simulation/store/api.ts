@@ -43,7 +43,7 @@ export class SimulatedApi {
   }
 
   /** @param spared  replaces some of the faults, for this process. */
-  portOf(process: SimulatedProcess, spared: Partial<ApiFaults> = {}): ShardObjects {
+  portOf(process: SimulatedProcess): ShardObjects {
     const { objects } = this.content;
     const read = <T>(look: () => T | undefined): Promise<ShardReply<T>> =>
       this.#request(process, () => {
@@ -51,7 +51,7 @@ export class SimulatedApi {
         const value = look();
         return value === undefined ? { kind: "missing" } : { kind: "ok", value };
       });
-    const write = (object: ShardObject) => this.#write(process, object, { ...this.faults, ...spared });
+    const write = (object: ShardObject) => this.#write(process, object, this.faults);
     return {
       get: (name) => read(() => objects.get(name)),
       list: (notOlderThan) => read(() => this.content.list(this.#random.chance(0.5) ? notOlderThan : undefined)),

@@ -1,13 +1,12 @@
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { releasedCheckout } from "#testing/checkout.ts";
-import { OLDEST_RELEASE } from "../../harness/releases.ts";
 import { injectBug } from "../plants/hook.ts";
 import type { StoreRunOptions } from "./run.ts";
 
 /*
  * node test/simulation/store/main.ts [--seed N] [--seeds M] [--plant NAME] [--trace] [--quiet]
- *   [--from COMMIT]  also run the store of that release; --released names the oldest release
+ *   [--from COMMIT]  also run the store of that release
  * Runs M seeds from N on; exit code 1 at the first that breaks an invariant. The same seed always runs the same.
  */
 
@@ -18,7 +17,7 @@ const flag = { type: "boolean", default: false } as const;
 const text = { type: "string" } as const;
 const one = { type: "string", default: "1" } as const;
 const { values } = parseArgs({
-  options: { seed: one, seeds: one, plant: text, from: text, released: flag, trace: flag, quiet: flag },
+  options: { seed: one, seeds: one, plant: text, from: text, trace: flag, quiet: flag },
 });
 
 const inWords = (counts: Readonly<Record<string, number>>): string =>
@@ -26,10 +25,7 @@ const inWords = (counts: Readonly<Record<string, number>>): string =>
     .map((entry) => entry.join(" "))
     .join(", ");
 
-const from = values.released ? OLDEST_RELEASE : values.from;
-const isFromOldest = from === OLDEST_RELEASE;
-
-async function releasedStore(commit: string): Promise<NonNullable<StoreRunOptions["released"]>> {
+async function releasedStore(commit: string): Promise<NonNullable<StoreRunOptions["peer"]>> {
   const module = await import(path.join(releasedCheckout(commit), "operator/adapters/kubernetes/shard-store.ts"));
   return module.ShardStore;
 }
@@ -38,8 +34,7 @@ async function main(): Promise<number> {
   if (values.plant !== undefined) injectBug(values.plant);
   const { StoreRun, noStoreCounts } = await import("./run.ts");
   const options = {
-    released: isFromOldest ? await releasedStore(from) : null,
-    ...(from === undefined || isFromOldest ? {} : { peer: await releasedStore(from) }),
+    ...(values.from === undefined ? {} : { peer: await releasedStore(values.from) }),
     trace: values.trace ? console.log : null,
   };
   const total = noStoreCounts();
@@ -58,7 +53,7 @@ async function main(): Promise<number> {
     if (!values.quiet) console.log(`seed ${seed} digest ${run.scheduler.digest}: ${inWords(run.counts)}`);
   }
   console.log(`${count} seeds of the store: ${inWords(total)}`);
-  const unseen = names.filter((name) => total[name] === 0 && (isFromOldest || name !== "releasedTakeovers"));
+  const unseen = names.filter((name) => total[name] === 0);
   if (count < EVENTFUL_SEEDS || unseen.length === 0) return 0;
   console.log(`FAILED: there were no ${unseen.join(", ")}`);
   return 1;

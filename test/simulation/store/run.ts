@@ -42,16 +42,13 @@ export const noStoreCounts = () => ({
   commits: 0,
   refusals: 0,
   takeovers: 0,
-  releasedTakeovers: 0,
   journalsBegun: 0,
   checkpoints: 0,
   journalsEmptied: 0,
 });
 
 export interface StoreRunOptions {
-  /** The store of the first release. It takes over now and then, and reads whatever has no journal. */
-  readonly released: typeof ShardStore | null;
-  /** The store of a release that knows journals: its controllers take turns with this version's. */
+  /** The store of a release: its controllers take turns with this version's. */
   readonly peer?: typeof ShardStore;
   readonly trace: ((line: string) => void) | null;
 }
@@ -66,7 +63,6 @@ export class StoreRun {
   readonly #options: StoreRunOptions;
   readonly #storeOptions: ShardStoreOptions;
   #processes = 0;
-  #releasedProcess: SimulatedProcess | null = null;
   #hasOlderPod = false;
   #isCalm = false;
   /** By the root: who may write, and the checksum of the journal's index. */
@@ -92,8 +88,7 @@ export class StoreRun {
     const reignUs = random.pick([500_000, 2_000_000, 8_000_000]);
     while (this.scheduler.nowUs < FAULTY_US && this.oracle.violation === null) {
       if (random.chance(0.3)) this.#hasOlderPod = random.chance(0.3);
-      const mayBeOld = this.#hasOlderPod && this.#root.index === null && random.chance(0.5);
-      this.#start(mayBeOld ? this.#options.released : null);
+      this.#start();
       this.#pass(random.between(1, random.chance(0.3) ? 20_000 : reignUs));
     }
     this.#api.faults = NO_FAULTS;
@@ -101,7 +96,7 @@ export class StoreRun {
     this.#pass(AFTERMATH_US);
     const { commits } = this.counts;
     this.#hasOlderPod = true;
-    const writer = this.#start(null);
+    const writer = this.#start();
     this.#pass(ROLLBACK_US * 2);
     if (this.#root.writer !== writer || this.counts.commits === commits) this.oracle.fail("S4", "nothing is committed");
     if (this.#root.index !== null) this.oracle.fail("S4", "there is a journal beside an operator of another version");
@@ -113,24 +108,15 @@ export class StoreRun {
   }
 
   /** @returns the controller's name. */
-  #start(released: typeof ShardStore | null): string {
-    const name = `${released === null ? "new" : "old"}-${++this.#processes}`;
+  #start(): string {
+    const name = `new-${++this.#processes}`;
     const machine = new Machine({ name, bootId: "", skewMs: 0 });
     const process = new SimulatedProcess(this.scheduler, { name, host: 0, machine });
-    if (released !== null) {
-      // Two controllers of the first release can claim the same epoch, and then overwrite each other's shards.
-      this.#releasedProcess?.end();
-      this.#releasedProcess = process;
-    }
-    // The first release has the planted bugs `attempts-alike` and `given-up-alike`, which take a refusal.
-    const objects = this.#api.portOf(process, released === null ? {} : { refusal: 0 });
+    const objects = this.#api.portOf(process);
     const { peer } = this.#options;
-    const current = peer !== undefined && this.#random.chance(0.5) ? peer : ShardStore;
-    const store = new (released ?? current)({ objects, clock: process.clock, logger: silent }, this.#storeOptions);
-    process.onThrow = (error) => {
-      // The first release ends when it meets a journal.
-      if (released === null) this.oracle.fail("S1", `${name} has thrown: ${String(error)}`);
-    };
+    const Store = peer !== undefined && this.#random.chance(0.5) ? peer : ShardStore;
+    const store = new Store({ objects, clock: process.clock, logger: silent }, this.#storeOptions);
+    process.onThrow = (error) => this.oracle.fail("S1", `${name} has thrown: ${String(error)}`);
     process.clock.soon(() => void this.#control(process, this.#watched(store)).catch(process.onThrow));
     return name;
   }
@@ -166,7 +152,7 @@ export class StoreRun {
     while (state !== null) {
       const isAgain = refused.length > 0 && random.chance(0.5);
       // Beside an older operator the store rightly refuses the first user.
-      const hasUsers = this.#options.released === null && !this.#isCalm;
+      const hasUsers = !this.#isCalm;
       const write = commitOf(state, name, isAgain ? random.pick(refused) : anyChanges(random, state, { hasUsers }));
       const settled = await committer.commit(write);
       if (settled !== "committed" && typeof settled !== "object") break;
@@ -185,7 +171,7 @@ export class StoreRun {
       const settled = await committer.commit(write);
       if (settled === "overtaken") continue;
       if (settled !== "committed") break;
-      this.counts[name.startsWith("old") ? "releasedTakeovers" : "takeovers"]++;
+      this.counts.takeovers++;
       return after(state, write);
     }
     return null;
@@ -198,11 +184,10 @@ export class StoreRun {
     this.counts.writes++;
     if (isLate) this.counts.lateWrites++;
     if (writer !== this.#root.writer) this.counts.deposedWrites++;
-    const { released, peer } = this.#options;
-    const oldest = released !== null && this.#root.index === null ? [released] : [];
+    const { peer } = this.#options;
     // These ports answer by promises alone, so the reads end before the next event.
     const ports = { objects: new FakeShardObjects(this.#api.content), clock: new FakeClock(), logger: silent };
-    for (const Store of [ShardStore, ...oldest, ...(peer === undefined ? [] : [peer])]) {
+    for (const Store of [ShardStore, ...(peer === undefined ? [] : [peer])]) {
       new Store(ports, this.#storeOptions).load().then(
         (loaded) => this.oracle.onRead(loaded),
         (error: unknown) => this.oracle.fail("S1", String(error)),

@@ -4,7 +4,6 @@ import { connect } from "node:tls";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { parseAllDocuments } from "yaml";
 import { customResource } from "../../../harness/custom-resource.ts";
-import { RELEASES } from "../../../harness/releases.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { earlierChart } from "../earlier.ts";
@@ -22,7 +21,7 @@ const TOPIC = "orders";
 const PARTITIONS = 6;
 const RANGE = "10.88.0.0/16";
 /** The newest release that applies a Cluster with fields that it does not know. */
-const ROLLBACK_RELEASE = RELEASES[1];
+const ROLLBACK_RELEASE = "2a462ab";
 const WAIT = ["--wait", "--timeout=180s"];
 
 interface Manifest {

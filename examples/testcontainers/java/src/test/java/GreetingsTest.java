@@ -13,7 +13,7 @@ import org.testcontainers.kafka.KafkaContainer;
 import org.testcontainers.utility.DockerImageName;
 
 class GreetingsTest {
-  private static final String IMAGE = System.getenv().getOrDefault("TIDEMARK_IMAGE", "docker.io/local/tidemark:0.7.0");
+  private static final String IMAGE = System.getenv().getOrDefault("TIDEMARK_IMAGE", "docker.io/local/tidemark:0.8.0");
 
   /** Testcontainers' own class needs the development image. */
   @Test
