@@ -42,7 +42,6 @@ export class SimulatedApi {
     this.#random = random;
   }
 
-  /** @param spared  replaces some of the faults, for this process. */
   portOf(process: SimulatedProcess): ShardObjects {
     const { objects } = this.content;
     const read = <T>(look: () => T | undefined): Promise<ShardReply<T>> =>
