@@ -211,7 +211,7 @@ test("share sessions and their partitions are limited, and give their memory bac
     { topicId: idOf(1), partitions: Array.from({ length }, (_, at) => at as PartitionIndex) },
   ];
   const [first, second] = [open("a")!, open("b")!];
-  expect([shareSessions.extend(first, named(10)), shareSessions.extend(second, named(1))]).toEqual([true, false]);
+  expect([shareSessions.extend(first, named(8)), shareSessions.extend(second, named(2))]).toEqual([true, false]);
   expect([second.isClosed, open("c")]).toEqual([true, null]);
   shareSessions.close(first, () => {});
   expect(shareSessions.memoryBytes).toBe(0);

@@ -16,6 +16,7 @@ const LOG_PARTITIONS = 1;
 export const SHARE_GROUP = "sharers-of-all";
 const LOOK_MS = 500;
 const MEMBERS = 3;
+const DEFAULT_DELIVERY_COUNT_LIMIT = 5;
 /** Mean time between two members that die. */
 const CHANGE_MS = 4000;
 
@@ -55,6 +56,7 @@ export class SimulatedSharers {
     this.#records = new SharedRecords(oracle.facts, {
       group: SHARE_GROUP,
       topic,
+      deliveryCountLimit: Number(this.#groupConfig?.["share.delivery.count.limit"] ?? DEFAULT_DELIVERY_COUNT_LIMIT),
       misbehaved,
       leadershipOf,
       isStaleLeader,

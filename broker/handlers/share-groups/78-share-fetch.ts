@@ -1,6 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch } from "#base/ids.ts";
 import type { Deadline } from "../../replication/deadlines.ts";
+import type { Admission } from "../../groups/share/delivery/last-attempts.ts";
 import type { AcquiredRecords } from "../../groups/share/delivery/share-partition-state.ts";
 import type { SharePartition, ShareRead } from "../../groups/share/delivery/share-partition.ts";
 import type {
@@ -35,6 +36,8 @@ import { ShareAnswer } from "./share-answer.ts";
  *
  * A request that finds nothing waits until another partition of its session has something, or until max.wait is over.
  * Each change wakes one member, which takes what there is and wakes the next if something is left.
+ *
+ * A record on its last attempt is the only record that its member holds from this broker (`last-attempts.ts`).
  *
  * A session has the partitions that its member reads. It ends with the connection that opened it, or with session epoch
  * −1: then others get the member's records. A request that renews locks fetches nothing (KIP-1222).
@@ -77,9 +80,13 @@ class ShareFetching implements ShareSessionUser {
   #isDue = false;
   /** The request has read from disk. While it waits, it is charged only for the records that it holds. */
   #isCharged = false;
+  /** The member must acknowledge its records before it gets more. */
+  #isPaused = false;
   #isLooking = false;
   #isOver = false;
   #deadline: Deadline | null = null;
+  /** Ends the wait early, so that the member can send its acknowledgements. */
+  #earlyDeadline: Deadline | null = null;
 
   constructor(
     request: ShareFetchRequest,
@@ -125,7 +132,7 @@ class ShareFetching implements ShareSessionUser {
   }
 
   onChange(partition: SessionPartition): boolean {
-    if (this.#isOver || this.#isWaitingForMemory) return false;
+    if (this.#isOver || this.#isWaitingForMemory || this.#isPaused) return false;
     this.#told.add(partition);
     this.#changed.push(partition);
     if (this.#changed.length > 1) return true;
@@ -155,13 +162,18 @@ class ShareFetching implements ShareSessionUser {
   /** Goes on in the same turn while records are in memory. */
   async #lookAt(partitions: readonly SessionPartition[]): Promise<void> {
     for (const partition of partitions) {
-      if (this.#isFull) break;
+      if (this.#isFull || this.#isPaused) break;
       if (this.#served.has(partition)) continue;
       const share = this.#shareOf(partition);
       if (share === null) continue;
       let canRead = true;
       while (canRead && !this.#served.has(partition)) {
-        const read = this.#read(share);
+        const admission = this.#session.lastAttempts.admit(share);
+        if (admission === "skip" || admission === "pause") {
+          this.#leaveToOthers(share, admission);
+          break;
+        }
+        const read = share.read(Math.min(PARTITION_BYTES_MAX, this.#bytesMax - this.#bytes), admission === "records");
         if (read === null) {
           this.#session.rest(partition, share);
           break;
@@ -171,6 +183,7 @@ class ShareFetching implements ShareSessionUser {
         const result = read instanceof Promise ? await read : read;
         // Another member may get it.
         if (this.#isOver) return share.passOn();
+        if (read instanceof Promise && !this.#mayTake(share, admission)) continue;
         const sizeBytes = this.#bytes + (result.result.kind === "records" ? sizeOf(result.result.chunks) : 0);
         if (this.#call.reserveResponse?.(sizeBytes, this) === false) return this.#waitForMemory(share, sizeBytes);
         canRead = this.#take(partition, share, result);
@@ -194,8 +207,18 @@ class ShareFetching implements ShareSessionUser {
     this.#call.expectResponse(0);
   }
 
-  #read(share: SharePartition): ShareRead | Promise<ShareRead> | null {
-    return share.read(Math.min(PARTITION_BYTES_MAX, this.#bytesMax - this.#bytes));
+  /** While the disk was read, another request of the member may have acquired records. */
+  #mayTake(share: SharePartition, admission: Admission): boolean {
+    return this.#session.lastAttempts.admit(share) === admission;
+  }
+
+  /** The partition stays due. After a pause it is the first that the member's next request reads. */
+  #leaveToOthers(share: SharePartition, admission: "skip" | "pause"): void {
+    share.passOn();
+    this.#earlyDeadline ??= this.#broker.deadlines.after(this.#session.lastAttempts.nextWaitMs(), () => this.hurry());
+    if (admission === "skip") return;
+    this.#isPaused = true;
+    for (const partition of this.#told) partition.share?.passOn();
   }
 
   get #isFull(): boolean {
@@ -240,6 +263,10 @@ class ShareFetching implements ShareSessionUser {
     for (const chunk of delivery.records) this.#bytes += chunk.length;
     for (const one of delivery.acquired) this.#records += countOf(one);
     this.#served.add(partition);
+    this.#session.lastAttempts.onDelivery(share, delivery.isLastAttempt);
+    // Nothing may join a last attempt, so the request does not wait for `minBytes`.
+    this.#isPaused ||= delivery.isLastAttempt;
+    this.#isDue ||= delivery.isLastAttempt;
     this.#answer.give(partition, delivery);
     return true;
   }
@@ -256,6 +283,7 @@ class ShareFetching implements ShareSessionUser {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#deadline?.cancel();
+    this.#earlyDeadline?.cancel();
     if (this.#session.user === this) this.#session.user = null;
     for (const { share } of this.#told) share?.passOn();
   }

@@ -12,12 +12,16 @@ export interface ShareRange {
   readonly lastOffset: number;
 }
 
+export interface AcquiredRange extends ShareRange {
+  readonly deliveryCount: number;
+}
+
 /** The member has kept its records until then, and its session has lasted so long. */
 type Held = (untilMs: number) => void;
 
 export interface ShareObserver {
   /** Called when a member asks a broker for records. The returned function is called with the acquired records. */
-  acquiring(partition: number, broker: number): (member: string, ranges: readonly ShareRange[]) => Held;
+  acquiring(partition: number, broker: number): (member: string, ranges: readonly AcquiredRange[]) => Held;
   /** The group has the word that it is through with these records. */
   ended(partition: number, member: string, range: ShareRange): void;
   misbehaved(what: string): void;
@@ -148,7 +152,7 @@ export class ShareMember {
     }
     const ranges = told.acquiredRecords.map(({ firstOffset, lastOffset }) => ({ firstOffset, lastOffset }));
     for (const range of ranges) this.#options.letters?.note(partition, range, "delivered");
-    await this.#acknowledge(connection, partition, { ranges, held: tell(this.name, ranges) });
+    await this.#acknowledge(connection, partition, { ranges, held: tell(this.name, told.acquiredRecords) });
     return ranges.length > 0;
   }
 

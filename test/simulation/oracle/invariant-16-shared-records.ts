@@ -18,6 +18,7 @@ export interface Leadership {
 interface SharedTopic {
   readonly group: string;
   readonly topic: string;
+  readonly deliveryCountLimit: number;
   readonly misbehaved: (what: string) => void;
   /** Names the one broker that takes itself for the partition's leader, and its epoch. Null: none does, or several. */
   readonly leadershipOf: (partition: number) => Leadership | null;
@@ -47,7 +48,7 @@ export class SharedRecords implements ShareObserver {
     this.#misbehaved = of.misbehaved;
     this.#leadershipOf = of.leadershipOf;
     this.#isStaleLeader = of.isStaleLeader;
-    this.#holders = new OneHolder(facts);
+    this.#holders = new OneHolder(facts, of.deliveryCountLimit);
   }
 
   misbehaved(what: string): void {
@@ -59,6 +60,7 @@ export class SharedRecords implements ShareObserver {
     const countBefore = this.#endedCount;
     const isStale = this.#isStaleLeader(partition, broker);
     return (member, ranges) => {
+      this.#holders.checkLastAttempt({ member, partition }, ranges);
       for (const offset of ranges.flatMap(offsetsIn)) {
         this.#facts.counters.sharedRecords++;
         const { by, place = countBefore, count = 0 } = this.#endedOf(partition).get(offset) ?? {};

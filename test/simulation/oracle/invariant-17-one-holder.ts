@@ -1,4 +1,4 @@
-import { LOCK_MS, type ShareRange } from "../clients/share-member.ts";
+import { type AcquiredRange, LOCK_MS, type ShareRange } from "../clients/share-member.ts";
 import type { Facts } from "./facts.ts";
 
 /** Records of one partition that a member was given, at some moment between `askedMs` and `toldMs`. */
@@ -12,13 +12,25 @@ export interface Grant {
   readonly leadership: string;
 }
 
-/** A lock of a share group has one holder: no member is given a record while another one has it. */
+/**
+ * A lock of a share group has one holder: no member is given a record while another one has it. A record's last attempt
+ * is delivered alone.
+ */
 export class OneHolder {
   readonly #facts: Facts;
   readonly #grants: Grant[] = [];
+  readonly #deliveryCountLimit: number;
 
-  constructor(facts: Facts) {
+  constructor(facts: Facts, deliveryCountLimit: number) {
     this.#facts = facts;
+    this.#deliveryCountLimit = deliveryCountLimit;
+  }
+
+  checkLastAttempt({ member, partition }: Pick<Grant, "member" | "partition">, ranges: readonly AcquiredRange[]): void {
+    const last = ranges.find(({ deliveryCount }) => deliveryCount >= this.#deliveryCountLimit);
+    if (last === undefined || (ranges.length === 1 && last.firstOffset === last.lastOffset)) return;
+    const what = `offset ${last.firstOffset} of partition ${partition}`;
+    this.#facts.fail(17, `${member} is given the last attempt of ${what} together with other records`);
   }
 
   granted(grant: Grant): void {

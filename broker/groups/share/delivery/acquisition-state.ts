@@ -22,6 +22,8 @@ export interface AcquisitionLimits {
   readonly deliveriesMax: number;
   /** From its start on, a group's window has at most so many records. */
   readonly windowMax: number;
+  /** The acquisition stops before a record on its last attempt. */
+  readonly skipsLastAttempts?: boolean;
 }
 
 /**
@@ -30,15 +32,20 @@ export interface AcquisitionLimits {
  */
 const BATCH_RECORDS_MAX = 10_000;
 
+/** Whether the next delivery of the available `run` is its last attempt: another failure archives its records. */
+export const isOnLastAttempt = ({ deliveryCount }: RecordRun, deliveriesMax: number): boolean =>
+  deliveryCount >= deliveriesMax - 1;
+
 /**
- * Records that were handed out so often already are handed out in ever smaller numbers, and the last time each by
- * itself: one that makes its consumers fail costs the others no further delivery.
+ * From this delivery count on, records are delivered in smaller and smaller numbers, and alone on their last attempt.
+ * That separates a poison record from the records that failed with it.
  */
-const slowsAt = (deliveriesMax: number): number => Math.max(2, Math.ceil(deliveriesMax / 2));
+const slowsAt = (deliveriesMax: number): number => Math.ceil(deliveriesMax / 2);
 
 /** A part of all records that have failed as often, whether they stand together or between accepted ones. */
-function togetherMax(runs: RecordRuns, { deliveryCount }: RecordRun, deliveriesMax: number): number {
-  if (deliveryCount >= deliveriesMax - 1 && deliveriesMax > 2) return 1;
+function togetherMax(runs: RecordRuns, first: RecordRun, deliveriesMax: number): number {
+  if (isOnLastAttempt(first, deliveriesMax)) return 1;
+  const { deliveryCount } = first;
   const alike = runs.all.filter((run) => run.state === recordStates.available && run.deliveryCount === deliveryCount);
   const count = alike.reduce((sum, { first, last }) => sum + last - first + 1, 0);
   return Math.max(1, count >> (deliveryCount - slowsAt(deliveriesMax) + 1));
@@ -126,6 +133,7 @@ export class Acquisition {
     if (this.#slow !== null) return false;
     if (run.deliveryCount < slowsAt(this.#limits.deliveriesMax)) return true;
     if (this.#count > 0) return false;
+    if (this.#limits.skipsLastAttempts === true && isOnLastAttempt(run, this.#limits.deliveriesMax)) return false;
     this.#slow = run;
     this.#isStrict = true;
     this.#room = Math.min(this.#room, togetherMax(this.#runs, run, this.#limits.deliveriesMax));

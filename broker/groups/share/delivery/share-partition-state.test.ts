@@ -264,7 +264,8 @@ describe("records are released", () => {
     walk.acquire("a", {}, 10);
     walk.release("a");
     walk.settle();
-    expect(walk.acquire("a", { recordsMax: 1, isStrict: true })).toBe("0-0x2");
+    expect(walk.acquire("a", { skipsLastAttempts: true })).toBe("");
+    expect(walk.acquire("a")).toBe("0-0x2");
     expect(walk.say("a", [0, 0, release])).toBe("from 1");
     expect(walk.settle()).toBe("1| 1-9 availablex1");
   });

@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { higherOffset, type Offset } from "#base/ids.ts";
-import { Acquisition, type AcquisitionLimits, type OfferedBatches } from "./acquisition-state.ts";
+import { Acquisition, type AcquisitionLimits, isOnLastAttempt, type OfferedBatches } from "./acquisition-state.ts";
 import { hasEnded, isArchiving, type Lock, type RecordRun, RecordRuns, recordStates } from "./record-runs-state.ts";
 import type { StateBatch } from "./share-state-store.ts";
 import { loadedState, storedBatch } from "./stored-runs-state.ts";
@@ -95,6 +95,17 @@ export class SharePartitionState {
   /** The first deliverable record: a released record, or the next record of the log. */
   get nextOffset(): Offset {
     return this.#runs.all.find(({ state }) => state === available)?.first ?? this.end;
+  }
+
+  /** Like `nextOffset`, but skips the records on their last attempt. */
+  nextOffsetBesideLastAttempts(deliveriesMax: number): Offset {
+    const run = this.#runs.all.find((one) => one.state === available && !isOnLastAttempt(one, deliveriesMax));
+    return run?.first ?? this.end;
+  }
+
+  /** Whether the member has acquired a record that it has not acknowledged yet. */
+  isHeldBy(memberId: string): boolean {
+    return this.#runs.all.some(({ lock, next }) => lock?.memberId === memberId && next === null);
   }
 
   /** When the first lock expires; null when there is none. */

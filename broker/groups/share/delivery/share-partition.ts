@@ -12,7 +12,7 @@ import type { ReadResult } from "../../../replication/replica-answers.ts";
 import type { ArchiveLog } from "./archive-log.ts";
 import type { DeadLetterQueue, DeadLetterSource } from "./dead-letter-queue.ts";
 import { batchesOf, ReadBatches } from "./read-batches.ts";
-import type { RecordRun } from "./record-runs-state.ts";
+import type { Lock, RecordRun } from "./record-runs-state.ts";
 import { findBeginning } from "./share-beginning.ts";
 import type { ShareCounts } from "./share-counts.ts";
 import {
@@ -53,6 +53,7 @@ export interface ShareWaiter {
 export interface ShareRead {
   readonly from: Offset;
   readonly result: ReadResult;
+  readonly skipsLastAttempts: boolean;
 }
 
 export interface ShareDelivery {
@@ -60,6 +61,8 @@ export interface ShareDelivery {
   readonly errorCode: number;
   readonly records: readonly Uint8Array[];
   readonly acquired: readonly AcquiredRecords[];
+  /** The delivery is one record, on its last attempt. */
+  readonly isLastAttempt: boolean;
 }
 
 export interface DeliveryRequest {
@@ -83,7 +86,7 @@ const RUN_BYTES = 120;
 /** An estimate of the memory of a share partition, besides its runs of records. */
 export const sharePartitionBytes = (group: string): number => 1500 + stringBytes(group);
 
-const NOTHING: ShareDelivery = { errorCode: 0, records: [], acquired: [] };
+const NOTHING: ShareDelivery = { errorCode: 0, records: [], acquired: [], isLastAttempt: false };
 
 /**
  * One partition as one share group reads it, at the partition's leader and for as long as that leads. The state is read
@@ -112,6 +115,8 @@ export class SharePartition implements ReplicaListener, DeadLetterSource {
   /** The records at this offset are being downloaded from the object store. Members wait until the replica changes. */
   #pendingOffset: Offset | null = null;
   #replicaChanges = 0;
+  /** The member that pauses its other records for this partition's last attempts. */
+  #reservation: Lock | null = null;
   #lockDeadline: Deadline | null = null;
   #startDeadline: Deadline | null = null;
   #retry: Deadline | null = null;
@@ -275,12 +280,41 @@ export class SharePartition implements ReplicaListener, DeadLetterSource {
     return this.#settings.shareIsolationLevel === "read_committed";
   }
 
+  /** Whether the first deliverable record is on its last attempt. */
+  get offersLastAttempt(): boolean {
+    const next = this.#nextOffset();
+    return next !== null && next !== this.#state?.nextOffsetBesideLastAttempts(this.#settings.shareDeliveryCountLimit);
+  }
+
+  /** Whether a record is deliverable that is not on its last attempt. */
+  get offersOtherRecords(): boolean {
+    return this.#nextOffset(true) !== null;
+  }
+
+  isHeldBy(memberId: string): boolean {
+    return !this.#isOver && this.#state?.isHeldBy(memberId) === true;
+  }
+
+  /**
+   * One member at a time slows down for the last attempts, so that the others keep their rate. Returns false if another
+   * member has the reservation. It expires like a lock, because its member may stop fetching.
+   */
+  reserveLastAttempts(memberId: string): boolean {
+    const [reservation, nowMs] = [this.#reservation, this.#ports.clock.monotonic()];
+    if (reservation !== null && reservation.memberId !== memberId && reservation.dueMs > nowMs) return false;
+    this.#reservation = { memberId, dueMs: nowMs + this.#settings.shareRecordLockDurationMs };
+    return true;
+  }
+
   /** Where to read for the next member; null while there is nothing that it could get. */
-  #nextOffset(): Offset | null {
+  #nextOffset(skipsLastAttempts = false): Offset | null {
     const state = this.#state;
     if (state === null || this.#isReadingDisk || this.#isOver) return null;
-    const locksMax = this.#settings.sharePartitionMaxRecordLocks;
-    const next = state.nextOffset;
+    const { sharePartitionMaxRecordLocks: locksMax, shareDeliveryCountLimit } = this.#settings;
+    const first = state.nextOffset;
+    // Only one download is tracked, so a second one would make a fetch alternate between the two without end.
+    if (first === this.#pendingOffset) return null;
+    const next = skipsLastAttempts ? state.nextOffsetBesideLastAttempts(shareDeliveryCountLimit) : first;
     const { highWatermark, lastStableOffset } = this.#replica;
     if (state.acquiredCount >= locksMax || next >= highWatermark || next === this.#pendingOffset) return null;
     if (this.#readsCommitted && next >= lastStableOffset) return null;
@@ -300,15 +334,15 @@ export class SharePartition implements ReplicaListener, DeadLetterSource {
    * Reads what the next member may get, maybe later, when it has to come from disk. Null when there is nothing now:
    * `wait` tells of a change.
    */
-  read(maxBytes: number): ShareRead | Promise<ShareRead> | null {
-    const from = this.#nextOffset();
+  read(maxBytes: number, skipsLastAttempts = false): ShareRead | Promise<ShareRead> | null {
+    const from = this.#nextOffset(skipsLastAttempts);
     if (from === null) return null;
     const upTo = this.#readsCommitted ? "stable" : "highWatermark";
     const result = this.#replica.read(from, { maxBytes, upTo });
     const changes = this.#replicaChanges;
     const noted = (read: ReadResult): ShareRead => {
       if (isPending(read) && changes === this.#replicaChanges) this.#pendingOffset = from;
-      return { from, result: read };
+      return { from, result: read, skipsLastAttempts };
     };
     if (!isPromise(result)) return noted(result);
     this.#isReadingDisk = true;
@@ -318,7 +352,7 @@ export class SharePartition implements ReplicaListener, DeadLetterSource {
   }
 
   /** Gives the member what is still available of `read`. When that is nothing, there may be something to read again. */
-  deliver({ from, result }: ShareRead, request: DeliveryRequest): ShareDelivery {
+  deliver({ from, result, skipsLastAttempts }: ShareRead, request: DeliveryRequest): ShareDelivery {
     const state = this.#state;
     if (state === null || this.#isOver || isPending(result)) return NOTHING;
     if (result.kind === "refused") {
@@ -327,13 +361,15 @@ export class SharePartition implements ReplicaListener, DeadLetterSource {
       return isGone ? NOTHING : { ...NOTHING, errorCode: result.errorCode };
     }
     const { sharePartitionMaxRecordLocks: locksMax, shareRecordLockDurationMs: lockMs } = this.#settings;
+    const { shareDeliveryCountLimit: deliveriesMax } = this.#settings;
     const dueMs = this.#ports.clock.monotonic() + lockMs;
     const acquired = state.acquire({ memberId: request.memberId, dueMs }, new ReadBatches(from, result), {
       recordsMax: Math.min(request.recordsMax, locksMax - state.acquiredCount),
       isStrict: request.isStrict,
       stretchRecords: request.stretchRecords,
-      deliveriesMax: this.#settings.shareDeliveryCountLimit,
+      deliveriesMax,
       windowMax: locksMax * WINDOW_PER_LOCK,
+      skipsLastAttempts,
     });
     this.#measure();
     this.#offer();
@@ -341,7 +377,8 @@ export class SharePartition implements ReplicaListener, DeadLetterSource {
     if (acquired.length === 0) return NOTHING;
     this.#watchLocks(lockMs);
     this.#ports.counts.noteDelivery(acquired);
-    return { errorCode: 0, records: batchesOf(acquired, result.chunks), acquired };
+    const isLastAttempt = acquired[0]!.deliveryCount >= deliveriesMax;
+    return { errorCode: 0, records: batchesOf(acquired, result.chunks), acquired, isLastAttempt };
   }
 
   /**
@@ -364,6 +401,7 @@ export class SharePartition implements ReplicaListener, DeadLetterSource {
 
   /** The member has gone: others may have its records. */
   release(memberId: string, done: (errorCode: number) => void): void {
+    if (this.#reservation?.memberId === memberId) this.#reservation = null;
     // The next leader knows nothing of locks.
     if (this.#isOver || this.#state === null) return done(0);
     this.#write(this.#state.release(memberId, this.#settings.shareDeliveryCountLimit), done);

@@ -1,5 +1,6 @@
 import type { PartitionIndex, TopicId } from "#base/ids.ts";
 import { stringBytes } from "../../../client-state/state-kinds.ts";
+import { LastAttempts } from "./last-attempts.ts";
 import type { SharePartition, ShareWaiter } from "./share-partition.ts";
 import type { SharePartitions } from "./share-partitions.ts";
 
@@ -33,7 +34,7 @@ interface Named {
 }
 
 /** Estimates of memory. */
-const SESSION_BYTES = 1400;
+const SESSION_BYTES = 1700;
 const PARTITION_BYTES = 400;
 
 const FIRST_EPOCH = 1;
@@ -45,6 +46,7 @@ const EPOCH_MAX = 0x7fff_ffff;
  */
 export class ShareSession implements ShareWaiter {
   readonly member: ShareMember;
+  readonly lastAttempts: LastAttempts;
   /** The epoch that the next request has to name. */
   epoch = FIRST_EPOCH;
   isClosed = false;
@@ -60,8 +62,9 @@ export class ShareSession implements ShareWaiter {
   readonly #count: (bytes: number) => void;
 
   /** @param count  is called with every change of the session's memory. */
-  constructor(member: ShareMember, count: (bytes: number) => void) {
+  constructor(member: ShareMember, lastAttempts: LastAttempts, count: (bytes: number) => void) {
     this.member = member;
+    this.lastAttempts = lastAttempts;
     this.#count = count;
     count(sessionBytes(member));
   }
@@ -200,10 +203,12 @@ export class ShareSessions {
   /** Null when there are too many. A session that the member has already ends, and the member keeps its records. */
   open(member: ShareMember, atDisconnect: Set<() => void>): ShareSession | null {
     const key = keyOf(member);
-    this.#sessions.get(key)?.close({ release: false }, () => {});
+    const previous = this.#sessions.get(key);
+    previous?.close({ release: false }, () => {});
     this.#sessions.delete(key);
     if (this.#sessions.size >= this.#sizeMax() || !this.table.pool.admitsNew(sessionBytes(member))) return null;
-    const session = new ShareSession(member, (bytes) => {
+    const lastAttempts = previous?.lastAttempts ?? new LastAttempts(member.memberId);
+    const session = new ShareSession(member, lastAttempts, (bytes) => {
       this.memoryBytes += bytes;
     });
     this.#sessions.set(key, session);
