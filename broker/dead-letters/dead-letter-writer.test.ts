@@ -9,6 +9,7 @@ import {
   DEAD_LETTER_TOPIC_KEY,
 } from "#contract/keys/dead-letter-keys.ts";
 import { BATCH_HEADER_BYTES } from "#protocol/records/record-batch.ts";
+import { recordsOf } from "#protocol/records/record-batch-records.ts";
 import { acknowledgeTypes } from "../groups/share/delivery/share-partition-state.ts";
 import { Meter } from "../quotas/meter.ts";
 import { idOf } from "../testing/test-broker.ts";
@@ -16,6 +17,7 @@ import { KEY, LetterScene, OPT_IN } from "./testing/letter-scene.ts";
 
 const { accept, release, reject, gap } = acknowledgeTypes;
 const COPIES = { [DEAD_LETTER_COPY_KEY]: "true" };
+const DROPPED = "__dlq.errors.dropped";
 /** Long enough for a wait to be reported, and for a retry after the longest backoff. */
 const RETRIES_MS = 20_000;
 
@@ -23,6 +25,18 @@ let scene: LetterScene;
 
 function begin(...options: ConstructorParameters<typeof LetterScene>): void {
   scene = new LetterScene(...options);
+}
+
+const headersOf = (...pairs: (readonly [string, string | null])[]): { key: string; value: string | null }[] =>
+  pairs.map(([key, value]) => ({ key, value }));
+
+function rejectBatchesAbove(sizeBytes: number): void {
+  const { ask } = scene.broker;
+  scene.broker.ask = (id, question) => {
+    const [{ partitionData }] = question.body["topicData"] as [{ partitionData: [{ records: Uint8Array }] }];
+    scene.destination!.refusal = partitionData[0].records.length > sizeBytes ? kafkaErrors.MESSAGE_TOO_LARGE : 0;
+    return ask(id, question);
+  };
 }
 
 afterEach(() => expect(scene.broker.bugs).toEqual([]));
@@ -97,16 +111,55 @@ describe("a dead letter", () => {
     expect(scene.letters.map(({ value }) => value?.length ?? null)).toEqual([1, null, 500, 500]);
   });
 
+  test("has the record's headers in their order on request, except those of an earlier dead letter", async () => {
+    begin();
+    scene.addTopic();
+    const headers = headersOf(["b", "1"], [DROPPED, "headers"], ["a", null], ["__dlq.errors.topic", "old"], ["b", ""]);
+    await scene.reject([{ value: "v", headers }]);
+    scene.configure(COPIES);
+    await scene.reject([{ value: "v", headers }]);
+    const [bare, copied] = scene.destination!.kept.map(({ bytes }) =>
+      [...recordsOf(bytes)][0]!.headers.map(({ key, value }) => `${key}=${value && Buffer.from(value)}`),
+    );
+    expect([bare?.length, copied?.length]).toEqual([6, 9]);
+    expect(copied?.slice(0, 4)).toEqual(["b=1", "a=null", "b=", "__dlq.errors.topic=t"]);
+  });
+
+  test.each(["this broker", "the topic's leader"])(
+    "that %s finds too large drops the other headers first, then all contents, and says so",
+    async (judge) => {
+      begin();
+      scene.addTopic(judge === "this broker" ? { config: { "max.message.bytes": "1000" } } : {});
+      rejectBatchesAbove(1000);
+      scene.configure(COPIES);
+      const ids = headersOf(["__key_schema_id", "1"], ["__value_schema_id", "2"]);
+      const large = "x".repeat(900);
+      await scene.reject([
+        { value: "a", headers: [...ids, ...headersOf(["trace", large])] },
+        { value: large, headers: ids },
+        { key: null, value: large },
+        { value: "b", headers: headersOf(["trace", "small"]) },
+      ]);
+      const contents = scene.letters.map(({ key, value, headers }) => [
+        key,
+        value,
+        Object.keys(headers).filter((name) => !name.startsWith("__dlq.")),
+        headers[DROPPED],
+      ]);
+      expect(contents).toEqual([
+        ["k", "a", ["__key_schema_id", "__value_schema_id"], "headers"],
+        [null, null, [], "key,value,headers"],
+        [null, null, [], "value"],
+        ["k", "b", ["trace"], undefined],
+      ]);
+    },
+  );
+
   test("has only headers if the topic's leader finds the record too large", async () => {
     begin();
     scene.addTopic();
     scene.configure(COPIES);
-    const { ask } = scene.broker;
-    scene.broker.ask = (id, question) => {
-      const [{ partitionData }] = question.body["topicData"] as [{ partitionData: [{ records: Uint8Array }] }];
-      scene.destination!.refusal = partitionData[0].records.length > 1000 ? kafkaErrors.MESSAGE_TOO_LARGE : 0;
-      return ask(id, question);
-    };
+    rejectBatchesAbove(1000);
     await scene.reject(["a", randomBytes(2000), "b"]);
     expect(scene.letters.map(({ value }) => value)).toEqual(["a", null, "b"]);
   });

@@ -1,7 +1,9 @@
+import { assert } from "#base/assert.ts";
 import type { Offset } from "#base/ids.ts";
 import { BATCH_HEADER_BYTES } from "#protocol/records/record-batch.ts";
 import { RecordBatchWriter, recordBytesMax, type WrittenRecord } from "#protocol/records/record-batch-writer.ts";
 import { type RecordRun, recordStates } from "../groups/share/delivery/record-runs-state.ts";
+import { contentsOf, type Extent, letterHeader, type SourceRecord } from "./letter-contents.ts";
 
 export interface LetterOrigin {
   readonly topic: string;
@@ -15,18 +17,13 @@ export interface LetterLimits {
   readonly batchBytesMax: number;
   readonly recordBytesMax: number;
   readonly lettersMax: number;
+  /** The extents that a letter may have, from the largest to the smallest. Not empty. */
+  readonly extents: readonly Extent[];
 }
 
-export type Contents = Pick<WrittenRecord, "key" | "value">;
-
-const NO_CONTENTS: Contents = { key: null, value: null };
+const NO_CONTENTS: SourceRecord = { key: null, value: null, headers: [] };
 /** Only a batch with a single letter is larger. */
 const BATCH_BYTES = 1024 * 1024;
-
-const header = (name: string, value: string | number): WrittenRecord["headers"][number] => ({
-  key: Buffer.from(`__dlq.errors.${name}`),
-  value: Buffer.from(String(value)),
-});
 
 /** The texts are those of Kafka 4.4. */
 const messageOf = ({ state }: RecordRun): string =>
@@ -36,7 +33,6 @@ const messageOf = ({ state }: RecordRun): string =>
 export class LetterBatch {
   /** The offsets that have a letter in the batch. */
   readonly ranges: { first: Offset; last: Offset }[] = [];
-  hasContents = false;
   readonly #writer = new RecordBatchWriter();
   readonly #runs: readonly RecordRun[];
   readonly #origin: LetterOrigin;
@@ -65,36 +61,45 @@ export class LetterBatch {
     while (this.#next !== null && this.#next < end) this.add(NO_CONTENTS);
   }
 
-  /** Adds the letter for `next`, or completes the batch if it does not fit. Contents that never fit are omitted. */
-  add({ key, value }: Contents): void {
+  /** Adds the letter for `next`, or completes the batch if it does not fit. */
+  add(record: SourceRecord): void {
     const [offset, run] = [this.#next, this.#runs[this.#runIndex]];
     if (offset === null || run === undefined) return;
     const { batchBytesMax, lettersMax } = this.#limits;
-    const bare = { ...NO_CONTENTS, timestamp: this.#origin.nowMs, headers: this.#headersOf(offset, run) };
-    const full = { ...bare, key, value };
-    const fits = recordBytesMax(full) <= Math.min(batchBytesMax - BATCH_HEADER_BYTES, this.#limits.recordBytesMax);
-    const letter = fits ? full : bare;
+    const letter = this.#letterOf(record, this.#headersOf(offset, run));
     const sizeBytes = this.#writer.sizeBytes + recordBytesMax(letter);
     if (this.count >= lettersMax || (this.count > 0 && sizeBytes > Math.min(batchBytesMax, BATCH_BYTES))) {
       this.#next = null;
       return;
     }
     this.#writer.add(letter);
-    this.hasContents ||= letter.key !== null || letter.value !== null;
     if (offset === run.first) this.ranges.push({ first: offset, last: offset });
     else this.ranges.at(-1)!.last = offset;
     this.#next = offset < run.last ? ((offset + 1) as Offset) : (this.#runs[++this.#runIndex]?.first ?? null);
   }
 
+  /** The largest form of the letter that the topic accepts, or else the smallest. */
+  #letterOf(record: SourceRecord, ownHeaders: WrittenRecord["headers"]): WrittenRecord {
+    const bytesMax = Math.min(this.#limits.batchBytesMax - BATCH_HEADER_BYTES, this.#limits.recordBytesMax);
+    let letter: WrittenRecord | null = null;
+    for (const extent of this.#limits.extents) {
+      const contents = contentsOf(record, extent);
+      letter = { ...contents, timestamp: this.#origin.nowMs, headers: [...contents.headers, ...ownHeaders] };
+      if (recordBytesMax(letter) <= bytesMax) break;
+    }
+    assert(letter !== null, "a letter has at least one extent");
+    return letter;
+  }
+
   #headersOf(offset: Offset, run: RecordRun): WrittenRecord["headers"] {
     const { topic, partition, group } = this.#origin;
     return [
-      header("topic", topic),
-      header("partition", partition),
-      header("offset", offset),
-      header("group", group),
-      header("delivery.count", run.deliveryCount),
-      header("message", messageOf(run)),
+      letterHeader("topic", topic),
+      letterHeader("partition", partition),
+      letterHeader("offset", offset),
+      letterHeader("group", group),
+      letterHeader("delivery.count", run.deliveryCount),
+      letterHeader("message", messageOf(run)),
     ];
   }
 

@@ -5,6 +5,7 @@ import { Author, type Throttles } from "./author.ts";
 import { copyContents } from "./copy-contents.ts";
 import { createDestination, findDestination, type Obstacle } from "./destination.ts";
 import { LetterBatch } from "./letter-batch.ts";
+import { type Extent, EXTENTS } from "./letter-contents.ts";
 import { produceLetters } from "./produce-letters.ts";
 
 /** Bounds the time for which one batch blocks the event loop. */
@@ -18,6 +19,7 @@ interface Attempt {
   readonly lane: string;
   readonly copies: boolean;
   readonly lettersMax: number;
+  readonly extents: readonly Extent[];
 }
 
 /** Writes one batch of the source's dead letters, and then archives their records. Returns the number of letters. */
@@ -41,17 +43,26 @@ export async function writeLetters(
     return topic.cause === "TopicMissing" ? ((await createDestination(broker, name, author)) ?? 0) : topic;
   if (author.isThrottled) return { cause: "QuotaExceeded" };
   const copies = shareDeadLetterCopyEnable && author.may("READ", sourceTopic);
-  return writeBatch(broker, { author, source, sourceTopic, topic, lane, copies, lettersMax: LETTERS_MAX });
+  return writeBatch(broker, {
+    author,
+    source,
+    sourceTopic,
+    topic,
+    lane,
+    copies,
+    lettersMax: LETTERS_MAX,
+    extents: EXTENTS,
+  });
 }
 
 async function writeBatch(broker: BrokerContext, attempt: Attempt): Promise<number | Obstacle> {
-  const { author, source, sourceTopic, topic, lane, copies, lettersMax } = attempt;
+  const { author, source, sourceTopic, topic, lane, copies, lettersMax, extents } = attempt;
   const { group, partition } = source.key;
   const { maxMessageBytes, segmentBytes, recordBytesMax } = broker.topicConfig(topic);
   const letters = new LetterBatch(
     source.awaitingLetters,
     { topic: sourceTopic, partition, group, nowMs: Math.floor(broker.clock.now()) },
-    { batchBytesMax: Math.min(maxMessageBytes, segmentBytes), recordBytesMax, lettersMax },
+    { batchBytesMax: Math.min(maxMessageBytes, segmentBytes), recordBytesMax, lettersMax, extents },
   );
   if (copies) {
     const unreadable = await copyContents(letters, { replica: source.replica, slices: broker.slices });
@@ -68,5 +79,6 @@ async function writeBatch(broker: BrokerContext, attempt: Attempt): Promise<numb
   // The topic's `compression.type` can enlarge a batch of incompressible records.
   if (obstacle.isTooLarge !== true) return obstacle;
   if (letters.count > 1) return writeBatch(broker, { ...attempt, lettersMax: letters.count >> 1 });
-  return letters.hasContents ? writeBatch(broker, { ...attempt, lettersMax: 1, copies: false }) : obstacle;
+  if (!copies || extents.length === 1) return obstacle;
+  return writeBatch(broker, { ...attempt, lettersMax: 1, extents: extents.slice(1) });
 }

@@ -1,3 +1,4 @@
+import { SCHEMA_ID_HEADERS } from "#contract/schema-id-headers.ts";
 import type { ReadRecord } from "../consumer/read-record.ts";
 import { uuidText } from "./json-values.ts";
 
@@ -15,7 +16,7 @@ export interface Framed {
   readonly payload: Buffer | null;
 }
 
-const HEADER_NAMES = { key: Buffer.from("__key_schema_id"), value: Buffer.from("__value_schema_id") } as const;
+const HEADER_NAMES = { key: Buffer.from(SCHEMA_ID_HEADERS.key), value: Buffer.from(SCHEMA_ID_HEADERS.value) } as const;
 
 /**
  * Finds the schema id of a key or value: in the last header `__key_schema_id` or `__value_schema_id`, or else in the

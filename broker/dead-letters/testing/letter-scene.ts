@@ -4,7 +4,7 @@ import type { AclRow, Operation } from "#contract/acls.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { ConfigAuthor } from "#contract/group-settings.ts";
 import { DEAD_LETTER_ENABLE_KEY, DEAD_LETTER_TOPIC_KEY } from "#contract/keys/dead-letter-keys.ts";
-import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import { buildBatch, type RecordDraft } from "#protocol/records/record-batch-builder.ts";
 import { recordsOf } from "#protocol/records/record-batch-records.ts";
 import type { BatchOptions } from "#protocol/records/record-batch-writer.ts";
 import type { SharePartition } from "../../groups/share/delivery/share-partition.ts";
@@ -17,6 +17,11 @@ export const KEY = { group: "g", topicId: idOf(1), partition: 0 as PartitionInde
 export const OPT_IN = { [DEAD_LETTER_ENABLE_KEY]: "true" };
 export const AUTHOR: ConfigAuthor = { principal: "User:ann", host: "10.0.0.1" };
 
+type Value = string | Uint8Array;
+/** A value, or the fields of a record. */
+type Sent = Value | Omit<RecordDraft, "timestamp">;
+
+const isValue = (sent: Sent): sent is Value => typeof sent === "string" || ArrayBuffer.isView(sent);
 const textOf = (bytes: Uint8Array | null): string | null => bytes && Buffer.from(bytes).toString();
 
 /** A broker that leads topic `t`, whose share group `g` names the dead-letter topic `dlq.g`. */
@@ -72,10 +77,10 @@ export class LetterScene {
     this.#acls = acls;
   }
 
-  produce(values: readonly (string | Uint8Array)[], options: BatchOptions = {}): void {
+  produce(values: readonly Sent[], options: BatchOptions = {}): void {
     this.source.append(
       buildBatch(
-        values.map((value) => ({ key: "k", value, timestamp: 1 })),
+        values.map((one) => ({ key: "k", timestamp: 1, ...(isValue(one) ? { value: one } : one) })),
         options,
       ),
     );
@@ -109,7 +114,7 @@ export class LetterScene {
   }
 
   /** A member rejects one batch of new records. */
-  async reject(values: readonly (string | Uint8Array)[], options: BatchOptions = {}): Promise<void> {
+  async reject(values: readonly Sent[], options: BatchOptions = {}): Promise<void> {
     const first = this.source.logEnd;
     this.produce(values, options);
     if (this.share === undefined) await this.open();

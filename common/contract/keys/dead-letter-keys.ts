@@ -21,7 +21,7 @@ export const deadLetterGroupKeys: ConfigKeyDrafts = {
     type: "boolean",
     defaultValue: "false",
     doc:
-      "Whether dead letters have the record's key and value, besides their headers. The principal who enables it " +
+      "Whether dead letters have the record's key, value and headers. The principal who enables it " +
       `replaces the one who set ${DEAD_LETTER_TOPIC_KEY}.`,
   },
 };

@@ -23,6 +23,12 @@ const CLUSTER: Resource = { type: "BROKER", name: "" };
 /** Both systems have a broker with this id. */
 const BROKER: Resource = { type: "BROKER", name: "1" };
 
+/** Separates the headers that precede Kafka's six from a printed dead letter, so that the rest must equal Kafka's. */
+function splitLetter(line: string): { letter: string; others: string } {
+  const [from, to] = [line.indexOf("[") + 1, line.indexOf("__dlq.errors.topic=")];
+  return { letter: line.slice(0, from) + line.slice(to), others: line.slice(from, to).replace(/, $/, "") };
+}
+
 /** The steps of the comparison, for one system. */
 export class Steps {
   readonly #session: Session;
@@ -87,7 +93,9 @@ export class Steps {
     await this.#configure("small", { [TOPIC_NAME]: "dlq.small", [COPY]: true });
     await session.note("small: acknowledge", this.#call("acknowledge", "small", "large", 1));
     await this.#untilArchived("small", 1);
-    await session.note("small: dead letters", this.#call("read", "dlq.small"));
+    const { letter, others } = splitLetter(await this.#call("read", "dlq.small"));
+    await session.note("small: dead letters", letter);
+    await session.note("small: other headers", others);
 
     await this.#consumeOrders("missing", { [TOPIC_NAME]: "dlq.missing" });
     if (!this.#system.waitsForTopic) await this.#untilArchived("missing");
@@ -120,7 +128,9 @@ export class Steps {
   }
 
   async #noteLetters(name: string, topic = `dlq.${name}`): Promise<void> {
-    for (const letter of await this.#noteCount(name, topic)) {
+    const letters = (await this.#noteCount(name, topic)).map(splitLetter);
+    await this.#session.note(`${name}: other headers`, letters.map(({ others }) => others).join("; "));
+    for (const { letter } of letters) {
       const source = /errors\.partition=(\d+), __dlq\.errors\.offset=(\d+)/.exec(letter)?.slice(1).join(":");
       await this.#session.note(`${name}: dead letter of ${source}`, letter);
     }

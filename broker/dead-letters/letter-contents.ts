@@ -1,0 +1,35 @@
+import { SCHEMA_ID_HEADERS } from "#contract/schema-id-headers.ts";
+import type { OpenedRecord, RecordHeader } from "#protocol/records/record-batch-records.ts";
+import type { WrittenRecord } from "#protocol/records/record-batch-writer.ts";
+
+export type SourceRecord = Pick<OpenedRecord, "key" | "value" | "headers">;
+export type Contents = Pick<WrittenRecord, "key" | "value" | "headers">;
+
+/** How much of its source record a letter has. A letter that is too large gets the next extent. */
+export const EXTENTS = ["all", "decodable", "nothing"] as const;
+export type Extent = (typeof EXTENTS)[number];
+
+const PREFIX = "__dlq.errors.";
+
+export const letterHeader = (name: string, value: string | number): WrittenRecord["headers"][number] => ({
+  key: Buffer.from(PREFIX + name),
+  value: Buffer.from(String(value)),
+});
+
+const isSchemaId = ({ key }: RecordHeader): boolean => key === SCHEMA_ID_HEADERS.key || key === SCHEMA_ID_HEADERS.value;
+
+/** What a letter copies of `record`. The header `__dlq.errors.dropped` names the parts that `extent` omits. */
+export function contentsOf(record: SourceRecord, extent: Extent): Contents {
+  // A replayed letter has the headers of its earlier failure, which would contradict the new ones.
+  const all = record.headers.filter(({ key }) => !key.startsWith(PREFIX));
+  const kept = extent === "all" ? all : extent === "decodable" ? all.filter(isSchemaId) : [];
+  const { key, value } = extent === "nothing" ? { key: null, value: null } : record;
+  const dropped = [
+    ...(key === record.key ? [] : ["key"]),
+    ...(value === record.value ? [] : ["value"]),
+    ...(kept.length === all.length ? [] : ["headers"]),
+  ];
+  const headers: Contents["headers"][number][] = kept.map((one) => ({ key: Buffer.from(one.key), value: one.value }));
+  if (dropped.length > 0) headers.push(letterHeader("dropped", dropped.join(",")));
+  return { key, value, headers };
+}
