@@ -1,11 +1,11 @@
 import { describe, expect, jest, test } from "@jest/globals";
-import type { Offset, PartitionIndex } from "#base/ids.ts";
+import type { Offset, PartitionIndex, TimestampMs } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import type { FakeReplica } from "../../testing/fake-replica.ts";
 import { TestBroker, type TopicSpec } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
 import { produce } from "#protocol/apis/00-produce.ts";
-import { hasValidCrc } from "#protocol/records/record-batch.ts";
+import { hasValidCrc, stampMaxTimestamp, withBody } from "#protocol/records/record-batch.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 
 const NOW = 1_000_000;
@@ -273,6 +273,40 @@ describe("a batch", () => {
       config: { "message.timestamp.before.max.ms": "1000", "message.timestamp.type": "LogAppendTime" },
     });
     expect((await send(lax.client, early, { acks: 1 })).errorCode).toBe(0);
+  });
+
+  test.each(["none", "gzip", "snappy", "lz4", "zstd"] as const)(
+    "with a timestamp out of range that its header does not show is INVALID_TIMESTAMP (%s)",
+    async (compression) => {
+      const limits = { "message.timestamp.before.max.ms": "1000", "message.timestamp.after.max.ms": "1000" };
+      const named = async (key: keyof typeof limits, timestamps: number[]): Promise<[number, number[]]> => {
+        const records = timestamps.map((timestamp) => ({ value: "a", timestamp }));
+        const batch = buildBatch(records, { compression });
+        // kafkajs sends the timestamp of the last record.
+        stampMaxTimestamp(batch, 0, timestamps.at(-1) as TimestampMs);
+        const answer = await send(setUp({ config: { [key]: limits[key] } }).client, batch, { acks: 1 });
+        return [answer.errorCode, answer.recordErrors.map(({ batchIndex }) => batchIndex)];
+      };
+      expect(await named("message.timestamp.before.max.ms", [NOW, NOW - 1001, NOW])).toEqual([32, [1]]);
+      expect(await named("message.timestamp.before.max.ms", [NOW, -1, NOW - 1001, NOW])).toEqual([32, [2]]);
+      expect(await named("message.timestamp.before.max.ms", [NOW, -1, NOW - 1000, NOW])).toEqual([0, []]);
+      expect(await named("message.timestamp.after.max.ms", [NOW, NOW + 1001, NOW])).toEqual([32, [1]]);
+      expect(await named("message.timestamp.after.max.ms", [NOW, NOW + 1000, NOW])).toEqual([0, []]);
+    },
+  );
+
+  test("that is compressed and exceeds the default timestamp limit has its invalid records named", async () => {
+    const batch = buildBatch([record("a"), { value: "b", timestamp: NOW + 3_600_001 }], { compression: "gzip" });
+    expect(await send(setUp().client, batch)).toMatchObject({ errorCode: 32, recordErrors: [{ batchIndex: 1 }] });
+  });
+
+  test.each([
+    {},
+    { "message.timestamp.after.max.ms": "7200000" },
+    { "message.timestamp.before.max.ms": "1000", "message.timestamp.type": "LogAppendTime" },
+  ])("is not decompressed with the settings %j", async (config) => {
+    const unreadable = withBody(buildBatch([record("a")], { compression: "gzip" }), 0, { body: Uint8Array.of(1) });
+    expect((await send(setUp({ config }).client, unreadable, { acks: 1 })).errorCode).toBe(0);
   });
 
   test("from a transactional producer is INVALID_TXN_STATE while transactions are unsupported", async () => {

@@ -11,7 +11,7 @@ import {
   type TopicId,
 } from "#base/ids.ts";
 import { outsideSlabs } from "#base/slab-pool.ts";
-import { RECORD_BYTES_MAX } from "#contract/keys/constants.ts";
+import { RECORD_BYTES_MAX, TIMESTAMP_AFTER_MAX_MS } from "#contract/keys/constants.ts";
 import type { TopicConfig } from "#contract/config-values.ts";
 import { isInternalTopic, isUserTopic } from "#contract/internal-topics.ts";
 import type { TopicRow } from "#contract/rows.ts";
@@ -58,10 +58,11 @@ import { storedCompression } from "./stored-compression.ts";
  * connection's next request waits for the recompression, so that records keep their order. It also waits while a large
  * request is validated in time slices, and while a thread decompresses a large batch (docs/adr/0038).
  *
- * Compressed batches are stored without being decompressed, with three exceptions:
+ * Compressed batches are stored without being decompressed, with these exceptions:
  * - The topic is compacted: every record needs a key.
  * - The topic limits the size of a decompressed record. INVALID_RECORD names the records that are too large.
- * - The max timestamp in the header is implausible. Clients that use sarama up to 1.43 send −1.
+ * - The topic limits timestamps more strictly than the default does.
+ * - A timestamp in the header is out of range or implausible. Clients that use sarama up to 1.43 send −1.
  * Otherwise the broker trusts the record count and max timestamp in the header. kafkajs sends the timestamp of the last
  * record there: if an earlier record of the batch has a later timestamp, a search by time may miss it.
  *
@@ -328,6 +329,7 @@ class ProduceOperation {
       recordBytesMax: config.recordBytesMax < RECORD_BYTES_MAX ? config.recordBytesMax : undefined,
       timestampMin: hasOwnTime ? this.#nowMs - config.timestampBeforeMaxMs : Number.NEGATIVE_INFINITY,
       timestampMax: hasOwnTime ? this.#nowMs + config.timestampAfterMaxMs : Number.POSITIVE_INFINITY,
+      checksEachTimestamp: hasOwnTime && hasStrictTimestampLimit(config),
     };
   }
 
@@ -507,6 +509,10 @@ class ProduceOperation {
 const HINTS_SINCE = 10;
 const NO_BYTES = new Uint8Array(0);
 const NO_TRANSACTIONS = "transactions are not supported by this cluster";
+
+/** The default limit for future timestamps is finite, and must not make every topic decompress its batches. */
+const hasStrictTimestampLimit = ({ timestampBeforeMaxMs, timestampAfterMaxMs }: TopicConfig): boolean =>
+  timestampBeforeMaxMs < Number.MAX_SAFE_INTEGER || timestampAfterMaxMs < TIMESTAMP_AFTER_MAX_MS;
 
 const isFailed = ({ errorCode }: PartitionAnswer): boolean => errorCode !== 0;
 

@@ -5,3 +5,5 @@ export const INT_MAX = 2 ** 31 - 1;
 export const RECORD_BYTES_MAX = INT_MAX - 8;
 export const HOUR_MS = 3_600_000;
 export const MINUTE_MS = 60_000;
+/** The default of `message.timestamp.after.max.ms`. */
+export const TIMESTAMP_AFTER_MAX_MS = HOUR_MS;

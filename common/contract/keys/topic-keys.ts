@@ -1,5 +1,5 @@
 import type { ConfigKeyDrafts } from "../config-key.ts";
-import { HOUR_MS, LONG_MAX, MINUTE_MS, RECORD_BYTES_MAX } from "./constants.ts";
+import { HOUR_MS, LONG_MAX, MINUTE_MS, RECORD_BYTES_MAX, TIMESTAMP_AFTER_MAX_MS } from "./constants.ts";
 import { deadLetterTopicKeys } from "./dead-letter-keys.ts";
 import { hintKeys } from "./hint-keys.ts";
 import { tieringTopicKeys } from "./tiering-keys.ts";
@@ -133,7 +133,7 @@ export const topicKeys: ConfigKeyDrafts = {
   },
   "message.timestamp.after.max.ms": {
     type: "long",
-    defaultValue: "3600000",
+    defaultValue: String(TIMESTAMP_AFTER_MAX_MS),
     least: 0,
     synonyms: ["log.message.timestamp.after.max.ms"],
     doc: "How far ahead of the broker's clock a record's timestamp may be (CreateTime only).",

@@ -39,6 +39,8 @@ export interface BatchLimits {
   /** Timestamps of records must lie within [timestampMin, timestampMax], milliseconds since 1970. */
   readonly timestampMin: number;
   readonly timestampMax: number;
+  /** The range is checked for each record of a compressed batch too, not only for the batch's header. */
+  readonly checksEachTimestamp?: boolean;
 }
 
 /** Why a batch is rejected. */
@@ -74,9 +76,9 @@ const fault = (code: KafkaErrorCode, message: string): BatchFault => ({ code, me
  * when it is valid. Source: the rules of Kafka 4 for batches of clients; KIP-98.
  *
  * Uncompressed records are checked in place, without an object for each. Compressed records are decompressed only when
- * the topic requires keys or limits the record size, or when the max timestamp is implausible: decompression would cost
- * more than everything else. If the records show that the max timestamp is wrong, it is corrected. Records that must be
- * decompressed, or exceed 2 MiB, are UNCHECKED: see `validateInline`.
+ * `limits` concern each record, or when a timestamp in the header is implausible or out of range: decompression would
+ * cost more than everything else. If the records show that the max timestamp is wrong, it is corrected. Records that
+ * must be decompressed, or exceed 2 MiB, are UNCHECKED: see `validateInline`.
  */
 export function validateBatch(bytes: Uint8Array, limits: BatchLimits): Verdict {
   return checkFrame(bytes, limits) ?? checkHeader(bytes) ?? checkRecords(bytes, limits);
@@ -134,14 +136,16 @@ export const UNREADABLE = fault(kafkaErrors.CORRUPT_MESSAGE, "the records cannot
 const invalid = (message: string): BatchFault => fault(kafkaErrors.INVALID_RECORD, message);
 
 function checkRecords(bytes: Uint8Array, limits: BatchLimits): Verdict {
-  const codec = attributesOf(bytes, 0) & attributeBits.compression;
-  const isPlain = codec === compressionCodecs.none;
-  const isDoubtful = maxTimestampOf(bytes, 0) === NO_TIMESTAMP || isMaxTimestampWrong(bytes, 0);
-  if (!isPlain && !limits.requiresKeys && limits.recordBytesMax === undefined && !isDoubtful) {
-    return checkTimestamps({ least: baseTimestampOf(bytes, 0), greatest: maxTimestampOf(bytes, 0) }, limits);
-  }
-  if (!isPlain || bytes.length > INLINE_BYTES_MAX) return UNCHECKED;
+  if (compressionOf(bytes, 0) !== compressionCodecs.none) return mustDecompress(bytes, limits) ? UNCHECKED : undefined;
+  if (bytes.length > INLINE_BYTES_MAX) return UNCHECKED;
   return checkAtOnce(bytes, new RecordWalk(bytes, BATCH_HEADER_BYTES, bytes.length), limits);
+}
+
+function mustDecompress(bytes: Uint8Array, limits: BatchLimits): boolean {
+  if (limits.requiresKeys || limits.recordBytesMax !== undefined || limits.checksEachTimestamp === true) return true;
+  const greatest = maxTimestampOf(bytes, 0);
+  if (greatest === NO_TIMESTAMP || isMaxTimestampWrong(bytes, 0)) return true;
+  return !isAllowed(baseTimestampOf(bytes, 0), limits) || !isAllowed(greatest, limits);
 }
 
 /**
@@ -174,7 +178,7 @@ export async function validateInThread(
 }
 
 const KEYLESS = "a record for a compacted topic must have a key";
-/** Some records are invalid; a second pass finds them. */
+/** Some records may be invalid; a second pass finds them. */
 const UNNAMED = Symbol("unnamed");
 
 /** Checks the records of a compressed batch, after they were decompressed to `body`. Steps for `TimeSlices.run`. */
@@ -211,14 +215,18 @@ function checkWalked(
   if (Number.isSafeInteger(greatest) && greatest !== maxTimestampOf(bytes, 0)) {
     stampMaxTimestamp(bytes, 0, greatest as TimestampMs);
   }
-  const isTimely = checkTimestamps({ least: base + walk.timestampDeltaMin, greatest }, limits) === undefined;
+  const least = base + walk.timestampDeltaMin;
+  // A record without a timestamp is valid, but hides how early the others are.
+  const isTimely = isAllowed(greatest, limits) && (least === greatest || least >= limits.timestampMin);
   return isTimely && !(limits.requiresKeys && walk.keylessIndex >= 0) ? undefined : UNNAMED;
 }
 
-/**
- * Finds the invalid records of a rejected batch. As in Kafka, a missing key skips the check of the timestamp.
- */
-function* recordFaults(bytes: Uint8Array, walk: RecordWalk, limits: BatchLimits): Generator<void, BatchFault> {
+/** Finds the invalid records of a batch. As in Kafka, a missing key skips the check of the timestamp. */
+function* recordFaults(
+  bytes: Uint8Array,
+  walk: RecordWalk,
+  limits: BatchLimits,
+): Generator<void, BatchFault | undefined> {
   const base = baseTimestampOf(bytes, 0);
   const count = recordsCountOf(bytes, 0);
   const faults: RecordFault[] = [];
@@ -230,19 +238,15 @@ function* recordFaults(bytes: Uint8Array, walk: RecordWalk, limits: BatchLimits)
       continue;
     }
     const timestamp = base + walk.timestampDeltaMax;
-    const untimely = checkTimestamps({ least: timestamp, greatest: timestamp }, limits);
-    if (untimely !== undefined) faults.push({ index, message: untimely.message });
+    if (!isAllowed(timestamp, limits)) faults.push({ index, message: outOfRange(timestamp, limits) });
   }
+  if (faults.length === 0) return undefined;
   const first = faults.find(({ message }) => message !== KEYLESS);
   return { ...(first === undefined ? invalid(KEYLESS) : fault(INVALID_TIMESTAMP, first.message)), records: faults };
 }
 
-function checkTimestamps(
-  { least, greatest }: { readonly least: number; readonly greatest: number },
-  { timestampMin, timestampMax }: BatchLimits,
-): BatchFault | undefined {
-  const isEarly = least < timestampMin && least !== NO_TIMESTAMP;
-  if (!isEarly && greatest <= timestampMax) return undefined;
-  const wrong = isEarly ? least : greatest;
-  return fault(INVALID_TIMESTAMP, `timestamp ${wrong} is outside the allowed range ${timestampMin} to ${timestampMax}`);
-}
+const isAllowed = (timestamp: number, { timestampMin, timestampMax }: BatchLimits): boolean =>
+  timestamp === NO_TIMESTAMP || (timestamp >= timestampMin && timestamp <= timestampMax);
+
+const outOfRange = (timestamp: number, { timestampMin, timestampMax }: BatchLimits): string =>
+  `timestamp ${timestamp} is outside the allowed range ${timestampMin} to ${timestampMax}`;
