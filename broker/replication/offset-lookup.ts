@@ -1,4 +1,4 @@
-import type { TimestampMs } from "#base/ids.ts";
+import type { Offset, TimestampMs } from "#base/ids.ts";
 import { ObjectStoreError } from "#ports/object-store.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import type { FoundOffset } from "../storage/read/log-times.ts";
@@ -36,12 +36,15 @@ export function offsetForTimestamp(replica: SearchedReplica, timestampMs: Timest
   });
 }
 
-/** The first record of both tiers that has the max timestamp. Rejects like `offsetForTimestamp`. */
-export function offsetOfMaxTimestamp(replica: SearchedReplica): Found {
+/**
+ * The first record of both tiers that has the max timestamp. Local records from `to` on do not count. Rejects like
+ * `offsetForTimestamp`.
+ */
+export function offsetOfMaxTimestamp(replica: SearchedReplica, to: Offset): Found {
   const { log } = replica;
-  if (isLocalOnly(replica)) return log.offsetOfMaxTimestamp();
+  if (isLocalOnly(replica)) return log.offsetOfMaxTimestamp(to);
   return untilStable(replica, async () => {
-    const local = await log.offsetOfMaxTimestamp();
+    const local = await log.offsetOfMaxTimestamp(to);
     const localMs = local?.timestampMs ?? 0;
     const remote = mayBeRemote(replica, localMs) ? await tierOf(replica).offsetOfMaxTimestamp(replica) : null;
     return remote !== null && remote.timestampMs >= localMs ? remote : local;

@@ -31,7 +31,8 @@ import type { LogEnds } from "./log-ends.ts";
 import type { LogReader, ReadLimits } from "./read/log-reader.ts";
 import { type LoadedLog, type Recovery, recoverLog } from "./recovery/log-recovery.ts";
 import { type LogSummary, restoreLog, summaryOf } from "./recovery/log-summary.ts";
-import { type FoundOffset, firstTimestampOf, offsetForTimestamp, offsetOfMaxTimestamp } from "./read/log-times.ts";
+import { type FoundOffset, firstTimestampOf, offsetForTimestamp } from "./read/log-times.ts";
+import { offsetOfMaxTimestamp } from "./read/max-timestamp.ts";
 import type { AppendedBatch } from "./write/log-writer.ts";
 import type { OpenOptions } from "./open-options.ts";
 import type { AbortedTransaction, ProducerStates } from "./producers/producer-state.ts";
@@ -497,10 +498,10 @@ export class PartitionLog {
     );
   }
 
-  /** The first record with the max timestamp from `localStart` on; null when there is none. Throws LOG_CORRUPT. */
-  async offsetOfMaxTimestamp(): Promise<FoundOffset | null> {
+  /** The first record with the max timestamp in [`localStart`, `to`); null when there is none. Throws LOG_CORRUPT. */
+  async offsetOfMaxTimestamp(to: Offset = this.logEnd): Promise<FoundOffset | null> {
     await this.#core.whenWritten(this.#ends.logEnd);
-    return await this.#core.turns.stable(() => offsetOfMaxTimestamp(this.#core, { from: this.localStart }));
+    return await this.#core.turns.stable(() => offsetOfMaxTimestamp(this.#core, { from: this.localStart, to }));
   }
 
   /**

@@ -68,9 +68,9 @@ class FakeLog {
     return this.#found(this.#replica.kept.find(({ bytes }) => maxTimestampOf(bytes, 0) >= timestamp));
   }
 
-  async offsetOfMaxTimestamp(): Promise<FoundOffset | null> {
+  async offsetOfMaxTimestamp(to: Offset): Promise<FoundOffset | null> {
     const newest = (a: Kept, b: Kept): Kept => (maxTimestampOf(b.bytes, 0) > maxTimestampOf(a.bytes, 0) ? b : a);
-    const [first, ...others] = this.#replica.kept;
+    const [first, ...others] = this.#replica.kept.filter(({ baseOffset }) => baseOffset < to);
     return this.#found(first === undefined ? undefined : others.reduce(newest, first));
   }
 

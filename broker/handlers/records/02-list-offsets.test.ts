@@ -67,7 +67,16 @@ describe("ListOffsets", () => {
     expect(await ask(client, -3)).toMatchObject({ errorCode: 0, offset: 1, timestamp: 300 });
     replica.commit(1 as Offset);
     expect(await ask(client, 150)).toMatchObject({ errorCode: 0, offset: -1 });
-    expect(await ask(client, -3)).toMatchObject({ errorCode: 0, offset: -1 });
+    expect(await ask(client, -3)).toMatchObject({ errorCode: 0, offset: 0, timestamp: 100 });
+  });
+
+  test("a new leader has clients retry a lookup whose record its predecessor may have committed", async () => {
+    const { client, replica } = setUp();
+    replica.commit(1 as Offset);
+    replica.isReadyAsLeader = false;
+    for (const timestamp of [150, -3]) expect((await ask(client, timestamp)).errorCode).toBe(78);
+    expect(await ask(client, 50)).toMatchObject({ errorCode: 0, offset: 0 });
+    expect(await ask(client, 301)).toMatchObject({ errorCode: 0, offset: -1 });
   });
 
   test("tiers do not exist, and a version that does not know a special timestamp is UNSUPPORTED_VERSION", async () => {

@@ -26,7 +26,8 @@ import { hasRemoteOnlyRecords, offsetForTimestamp, offsetOfMaxTimestamp } from "
  * Behaviour: a timestamp gives the exact offset of the first record that is not older. Only records below the high
  * watermark count, and for clients that read committed records only those below the last stable offset. Right after an
  * election the high watermark may lie below the start of the leader's epoch: until then "latest" is
- * OFFSET_NOT_AVAILABLE (before v5 LEADER_NOT_AVAILABLE). Repeated partitions are refused.
+ * OFFSET_NOT_AVAILABLE (before v5 LEADER_NOT_AVAILABLE), and so is a lookup whose record lies above the high watermark.
+ * Repeated partitions are refused.
  *
  * Lookups by timestamp span both tiers. Those that may need the object store run in parallel, and get REQUEST_TIMED_OUT
  * after the request's timeout (KIP-1075). If the store fails, the error is KAFKA_STORAGE_ERROR, never "no such record".
@@ -163,8 +164,7 @@ async function find(replica: HostedReplica, partition: Partition, version: numbe
   const { log } = replica;
   const end = (): Offset => (readsCommitted ? replica.lastStableOffset : replica.highWatermark);
   if (timestamp === special.latest.timestamp ? !replica.isReadyAsLeader : replica.mustAwaitStart()) {
-    const isKnown = version >= OFFSET_NOT_AVAILABLE_SINCE;
-    return refusal(partitionIndex, isKnown ? kafkaErrors.OFFSET_NOT_AVAILABLE : kafkaErrors.LEADER_NOT_AVAILABLE);
+    return notAvailable(partitionIndex, version);
   }
   switch (timestamp) {
     case special.latest.timestamp:
@@ -180,11 +180,21 @@ async function find(replica: HostedReplica, partition: Partition, version: numbe
       const pending = withEpoch(replica, higherOffset(log.logStart, log.remote?.endOffset ?? NO_OFFSET));
       return success(partitionIndex, below(end, pending));
     }
-    case special.greatestTimestamp.timestamp:
-      return success(partitionIndex, below(end, await offsetOfMaxTimestamp(replica)));
-    default:
-      return success(partitionIndex, below(end, await offsetForTimestamp(replica, timestamp as TimestampMs)));
+    default: {
+      // The previous leader may have committed records that lie above a new leader's high watermark.
+      const isReady = replica.isReadyAsLeader;
+      const found = await (timestamp === special.greatestTimestamp.timestamp
+        ? offsetOfMaxTimestamp(replica, isReady ? end() : log.logEnd)
+        : offsetForTimestamp(replica, timestamp as TimestampMs));
+      const visible = below(end, found);
+      return visible === found || isReady ? success(partitionIndex, visible) : notAvailable(partitionIndex, version);
+    }
   }
+}
+
+function notAvailable(partitionIndex: PartitionIndex, version: number): PartitionAnswer {
+  const isKnown = version >= OFFSET_NOT_AVAILABLE_SINCE;
+  return refusal(partitionIndex, isKnown ? kafkaErrors.OFFSET_NOT_AVAILABLE : kafkaErrors.LEADER_NOT_AVAILABLE);
 }
 
 const NO_TIMESTAMP = -1 as TimestampMs;

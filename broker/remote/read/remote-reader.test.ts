@@ -297,6 +297,12 @@ describe("a lookup by timestamp", () => {
     expect(await find(60)).toBeNull();
   });
 
+  test("for the max timestamp finds the rest of a batch whose newest record is deleted", async () => {
+    partition.replace(1, [at(99, 80, 85)]);
+    partition.log.logStart = offset(5);
+    expect(await reader.offsetOfMaxTimestamp(partition)).toMatchObject({ offset: 6, timestampMs: 85 });
+  });
+
   test("for the max timestamp passes over a batch that compaction has emptied", async () => {
     const emptied = withBody(at(99, 99), 0, { body: new Uint8Array(), recordsCount: 0 });
     partition.replace(1, [emptied, at(95)]);

@@ -2,8 +2,8 @@ import { higherOffset, type Offset, type TimestampMs } from "#base/ids.ts";
 import type { TimeSlices } from "#base/time-slices.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import type { FoundOffset } from "../../storage/read/log-times.ts";
+import { MaxTimestampSearch } from "../../storage/read/max-timestamp-search.ts";
 import {
-  baseOffsetOf,
   batchPositions,
   isMaxTimestampWrong,
   lastOffsetOf,
@@ -22,13 +22,6 @@ export interface LookupPorts<Replica extends ReadReplica> {
   readonly slices: Pick<TimeSlices, "run">;
 }
 
-/** Of a remote segment, a block or a batch. */
-interface Bounds {
-  readonly baseOffset: number;
-  readonly endOffset: number;
-  readonly maxTimestampMs: number;
-}
-
 /** One search by timestamp in the remote segments that have the offsets from the log start to the local log start. */
 export class TimeLookup<Replica extends ReadReplica> {
   readonly #ports: LookupPorts<Replica>;
@@ -36,7 +29,6 @@ export class TimeLookup<Replica extends ReadReplica> {
   readonly #from: Offset;
   readonly #to: Offset;
   readonly #segments: readonly RemoteSegment[];
-  #newest: FoundOffset | null = null;
 
   /** Throws BadObjectError if the manifest lacks some of the offsets: the search must not skip them. */
   constructor(ports: LookupPorts<Replica>, replica: Replica, list: SegmentList) {
@@ -81,44 +73,21 @@ export class TimeLookup<Replica extends ReadReplica> {
     return null;
   }
 
-  /**
-   * The first record with the max timestamp. An index or a batch header only gives an upper bound, because its record
-   * may be deleted or compacted. So the search continues with lower bounds until none exceeds its result.
-   */
+  /** The first record with the max timestamp. */
   async newest(): Promise<FoundOffset | null> {
-    const { store, catalog } = this.#ports;
-    for (const segment of this.#promising(this.#segments)) {
+    const { store, catalog, slices } = this.#ports;
+    const search = new MaxTimestampSearch({ from: this.#from, to: this.#to }, slices);
+    for (const segment of search.candidates(this.#segments)) {
       const indexed = await catalog.indexOf(this.#replica, segment);
       const { index } = indexed;
       const blocks = index.maxTimestamps.map((maxTimestampMs, first) => ({
         ...spanFrom(index, { first }),
         maxTimestampMs,
       }));
-      for (const block of this.#promising(blocks))
-        await this.#newestIn((await readBlocks(store, indexed, block)).bytes);
+      for (const block of search.candidates(blocks)) {
+        await search.searchBatches((await readBlocks(store, indexed, block)).bytes);
+      }
     }
-    return this.#newest;
-  }
-
-  async #newestIn(bytes: Uint8Array): Promise<void> {
-    const batches = Array.from(batchPositions(bytes), (at) => ({
-      ...{ at, baseOffset: baseOffsetOf(bytes, at), endOffset: lastOffsetOf(bytes, at) + 1 },
-      maxTimestampMs: newestTimestampOf(bytes, at),
-    }));
-    for (const { at, maxTimestampMs } of this.#promising(batches)) {
-      this.#newest =
-        (await this.#firstIn(bytes.subarray(at, at + sizeBytesOf(bytes, at)), maxTimestampMs)) ?? this.#newest;
-    }
-  }
-
-  /** The parts that may have a better record than the best one so far, highest bound first. */
-  *#promising<Part extends Bounds>(parts: readonly Part[]): Generator<Part> {
-    const visible = parts.filter(({ baseOffset, endOffset }) => endOffset > this.#from && baseOffset < this.#to);
-    for (const part of visible.sort((one, other) => other.maxTimestampMs - one.maxTimestampMs)) {
-      const { timestampMs = -1, offset = -1 } = this.#newest ?? {};
-      if (part.maxTimestampMs < timestampMs || (part.maxTimestampMs === timestampMs && part.baseOffset > offset))
-        return;
-      yield part;
-    }
+    return search.found;
   }
 }

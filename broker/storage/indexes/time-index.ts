@@ -36,14 +36,28 @@ export class TimeIndex {
   }
 
   /** The entry with the greatest timestamp < `target`: nothing up to its offset is as late as `target`. */
-  async lookupBefore(target: TimestampMs): Promise<TimeEntry | null> {
+  lookupBefore(target: TimestampMs): Promise<TimeEntry | null> {
+    return this.#lastWhere(({ timestampMs }) => timestampMs < target);
+  }
+
+  /** The entry with the greatest offset < `end`. */
+  lastBelow(end: Offset): Promise<TimeEntry | null> {
+    return this.#lastWhere(({ offset }) => offset < end);
+  }
+
+  /** `isBelow` holds for a prefix of the entries. */
+  async #lastWhere(isBelow: (entry: TimeEntry) => boolean): Promise<TimeEntry | null> {
     const { pending, pendingCount } = this.file;
-    if (pendingCount > 0 && timestampAt(pending, 0) < target) {
-      return this.#entryAt(pending, searchBelow(pending, { count: pendingCount, target }));
+    const isPending = pendingCount > 0 && isBelow(this.#entryAt(pending, 0));
+    const content = isPending ? pending : await this.file.load();
+    let low = 0;
+    let high = (isPending ? pendingCount : content.length / TIME_ENTRY_BYTES) - 1;
+    while (low <= high) {
+      const middle = (low + high) >>> 1;
+      if (isBelow(this.#entryAt(content, middle))) low = middle + 1;
+      else high = middle - 1;
     }
-    const content = await this.file.load();
-    const found = searchBelow(content, { count: content.length / TIME_ENTRY_BYTES, target });
-    return found < 0 ? null : this.#entryAt(content, found);
+    return high < 0 ? null : this.#entryAt(content, high);
   }
 
   /** Makes ready for appends to an existing file. The last entry, or null when empty. */
@@ -118,15 +132,3 @@ const timestampAt = (content: Uint8Array, index: number): TimestampMs => {
   const at = index * TIME_ENTRY_BYTES;
   return (readUint32(content, at) * TWO_32 + readUint32(content, at + 4)) as TimestampMs;
 };
-
-/** Index of the last of `count` entries whose timestamp is < `target`; −1 when none. */
-function searchBelow(content: Uint8Array, { count, target }: { count: number; target: TimestampMs }): number {
-  let low = 0;
-  let high = count - 1;
-  while (low <= high) {
-    const middle = (low + high) >>> 1;
-    if (timestampAt(content, middle) < target) low = middle + 1;
-    else high = middle - 1;
-  }
-  return high;
-}

@@ -1,5 +1,6 @@
 import { isTidemarkError } from "#base/errors.ts";
 import { higherOffset, type LeaderEpoch, lowerOffset, type Offset, plusRecords, type TimestampMs } from "#base/ids.ts";
+import type { OffsetRange } from "#base/offset-ranges.ts";
 import {
   BATCH_HEADER_BYTES,
   baseOffsetOf,
@@ -11,7 +12,7 @@ import {
   sizeBytesOf,
 } from "#protocol/records/record-batch.ts";
 import { findByTimestamp } from "#protocol/records/record-search.ts";
-import { damagedError, expectedOf, fileOf, isDamageError } from "../damage/segment-inspector.ts";
+import { expectedOf, fileOf, isDamageError } from "../damage/segment-inspector.ts";
 import { zeroingUnreadable } from "../damage/segment-survey.ts";
 import type { LogReader, ReadLog } from "./log-reader.ts";
 import { missing } from "../files/open-files.ts";
@@ -75,10 +76,17 @@ export async function firstTimestampOf({ folder }: TimedLog, segment: Segment): 
   }
 }
 
-/** Walks the written batches from the one that holds `from`, verified. Throws LOG_CORRUPT at a damaged range. */
-async function* batchesOf(log: TimedLog, segment: Segment, from: Offset): AsyncGenerator<Uint8Array> {
+/**
+ * Walks the written batches from the one that holds `from`, verified. The last view may reach beyond `to`. Throws
+ * LOG_CORRUPT at a damaged range.
+ */
+export async function* batchesOf(
+  log: TimedLog,
+  segment: Segment,
+  { from, to = segment.endOffset }: { from: Offset; to?: Offset },
+): AsyncGenerator<Uint8Array> {
   const { endOffset } = expectedOf(log, segment);
-  for (let next = from; next < endOffset; ) {
+  for (let next = from; next < endOffset && next < to; ) {
     const [view] = await log.reader.read(segment, next, { endOffset, maxBytes: SEARCH_BYTES, verify: true });
     if (view === undefined) return;
     for (const at of batchPositions(view)) next = plusRecords(lastOffsetOf(view, at), 1);
@@ -86,11 +94,16 @@ async function* batchesOf(log: TimedLog, segment: Segment, from: Offset): AsyncG
   }
 }
 
-/** The greater of `known` and the timestamps from offset `from` on. */
-async function newestFrom(log: TimedLog, segment: Segment, at: { known: TimeEntry; from: Offset }): Promise<TimeEntry> {
+/** The greater of `known` and the timestamps of the batches that overlap [from, to). */
+export async function newestIn(
+  log: TimedLog,
+  segment: Segment,
+  at: { known: TimeEntry; from: Offset; to: Offset },
+): Promise<TimeEntry> {
   let newest = at.known;
-  for await (const view of batchesOf(log, segment, at.from)) {
+  for await (const view of batchesOf(log, segment, at)) {
     for (const position of batchPositions(view)) {
+      if (baseOffsetOf(view, position) >= at.to) break;
       const timestampMs = newestTimestampOf(view, position);
       if (timestampMs > newest.timestampMs) newest = { timestampMs, offset: lastOffsetOf(view, position) };
     }
@@ -121,7 +134,8 @@ export async function truncateSegment(
   segment.maxTimestamp = known;
   if (!segment.areIndexesVerified) return;
   try {
-    segment.maxTimestamp = await newestFrom(log, segment, { known, from: entry?.offset ?? segment.baseOffset });
+    const from = entry?.offset ?? segment.baseOffset;
+    segment.maxTimestamp = await newestIn(log, segment, { known, from, to: end.offset });
   } catch (error) {
     if (!isDamageError(error)) throw error;
     segment.indexState = "unverified";
@@ -143,23 +157,11 @@ export async function offsetForTimestamp(
   return null;
 }
 
-/** The first record at or above `from` with the greatest timestamp of all. Throws LOG_CORRUPT if it may be damaged. */
-export async function offsetOfMaxTimestamp(log: TimedLog, { from }: { from: Offset }): Promise<FoundOffset | null> {
-  let newest: { segment: Segment; timestampMs: TimestampMs } | null = null;
-  for (const segment of segmentsFrom(log, from)) {
-    const { timestampMs, isComplete } = await maxTimestampOf(log, segment);
-    const unknown = isComplete ? undefined : damageIn(log, segment, from);
-    if (unknown !== undefined) throw damagedError(log, unknown);
-    if (timestampMs > (newest?.timestampMs ?? -1)) newest = { segment, timestampMs };
-  }
-  if (newest === null) return null;
-  return await findIn(log, newest.segment, { target: newest.timestampMs, from, unknownFrom: null });
-}
-
-const segmentsFrom = ({ segments }: TimedLog, from: Offset): Segment[] =>
+export const segmentsFrom = ({ segments }: TimedLog, from: Offset): Segment[] =>
   segments.filter(({ baseOffset, endOffset }) => endOffset > higherOffset(baseOffset, from));
 
-function damageIn({ damage }: TimedLog, segment: Segment, from: Offset) {
+/** The first damaged range of the segment from offset `from` on. */
+export function damageIn({ damage }: TimedLog, segment: Segment, from: Offset): OffsetRange | undefined {
   const range = damage.firstFrom(higherOffset(from, segment.baseOffset));
   return range !== undefined && range.from < segment.endOffset ? range : undefined;
 }
@@ -173,7 +175,7 @@ async function findIn(
   const entry = await segment.timeIndex.lookupBefore(target);
   const indexed = entry === null ? segment.baseOffset : plusRecords(entry.offset, 1);
   const start = higherOffset(higherOffset(from, segment.baseOffset), lowerOffset(indexed, unknownFrom ?? indexed));
-  for await (const view of batchesOf(log, segment, start)) {
+  for await (const view of batchesOf(log, segment, { from: start })) {
     for (const at of batchPositions(view)) {
       if (isOlder(view, at, target)) continue;
       const batch = view.subarray(at, at + sizeBytesOf(view, at));

@@ -22,6 +22,9 @@ interface Wanted {
   readonly from: Offset;
 }
 
+/** Returns true to end the walk. */
+type Visitor = (offset: Offset, timestamp: TimestampMs) => boolean;
+
 interface FoundRecord {
   readonly offset: Offset;
   readonly timestamp: TimestampMs;
@@ -37,19 +40,41 @@ export async function findByTimestamp(
   wanted: Wanted,
   slices: Pick<TimeSlices, "run">,
 ): Promise<FoundRecord | undefined> {
+  let found: FoundRecord | undefined;
+  await walkTimestamps(batch, slices, (offset, timestamp) => {
+    if (offset >= wanted.from && timestamp >= wanted.timestamp) found = { offset, timestamp };
+    return found !== undefined;
+  });
+  return found;
+}
+
+/**
+ * The first record with the greatest timestamp among the batch's records in [from, to). Records without a timestamp do
+ * not count. Rejects with MalformedError.
+ */
+export async function findMaxTimestamp(
+  batch: Uint8Array,
+  { from, to }: { readonly from: Offset; readonly to: Offset },
+  slices: Pick<TimeSlices, "run">,
+): Promise<FoundRecord | undefined> {
+  let found: FoundRecord | undefined;
+  await walkTimestamps(batch, slices, (offset, timestamp) => {
+    if (offset >= from && offset < to && timestamp > (found?.timestamp ?? -1)) found = { offset, timestamp };
+    return false;
+  });
+  return found;
+}
+
+async function walkTimestamps(batch: Uint8Array, slices: Pick<TimeSlices, "run">, visit: Visitor): Promise<void> {
   const codec = compressionOf(batch, 0);
   const body = batch.subarray(BATCH_HEADER_BYTES);
   const inline = codec === compressionCodecs.none ? body : decompressInline(codec, body);
-  const search = (records: Uint8Array) => slices.run(searchInSteps(batch, records, wanted));
-  return inline === null ? await withDecompressed({ codec, body, slices }, search) : await search(inline);
+  const walk = (records: Uint8Array) => slices.run(walkInSteps(batch, records, visit));
+  await (inline === null ? withDecompressed({ codec, body, slices }, walk) : walk(inline));
 }
 
 /** Reads only the start of each record: its key, value and headers may be millions of fields. */
-function* searchInSteps(
-  batch: Uint8Array,
-  records: Uint8Array,
-  wanted: Wanted,
-): Generator<void, FoundRecord | undefined> {
+function* walkInSteps(batch: Uint8Array, records: Uint8Array, visit: Visitor): Generator<void, void> {
   const reader = new Reader(records);
   const count = recordsCountOf(batch, 0);
   const baseOffset = baseOffsetOf(batch, 0);
@@ -63,9 +88,8 @@ function* searchInSteps(
     const offset = (baseOffset + reader.varint()) as Offset;
     if (end < reader.at || end > reader.end) throw new MalformedError(`invalid record length ${length}`);
     const timestamp = appendTime ?? ((baseTimestamp + timestampDelta) as TimestampMs);
-    if (offset >= wanted.from && timestamp >= wanted.timestamp) return { offset, timestamp };
+    if (visit(offset, timestamp)) return;
     reader.at = end;
     if (index % STEP_RECORDS === 0) yield;
   }
-  return undefined;
 }
