@@ -56,6 +56,10 @@ export interface LogConfig {
 /** Whether a record counts as written only once it is synced. */
 export const mustSync = ({ flushMessages }: LogConfig): boolean => flushMessages === 1;
 
+/** Whether `max.compaction.lag.ms` applies. */
+export const hasCompactionDeadline = ({ isCompacted, maxCompactionLagMs }: LogConfig): boolean =>
+  isCompacted && maxCompactionLagMs < Number.MAX_SAFE_INTEGER;
+
 /** Kafka's defaults. */
 export const defaultLogConfig: LogConfig = {
   segmentBytes: 1_073_741_824,

@@ -58,6 +58,8 @@ export class Segment {
   maxTimestamp: TimeEntry | null;
   /** Greatest timestamp of the first batch; −1 when it has none, null when there is no batch or it was not read. */
   firstTimestampMs: number | null = null;
+  /** From when `max.compaction.lag.ms` counts for this segment; null until the cleaner has determined it. */
+  dirtySinceMs: number | null = null;
   readonly #createdMs: number;
   #jitter: number | null = null;
   /** What was checked before it was written, and what was checked when it was read; null: nothing. */
@@ -244,7 +246,9 @@ export class Segment {
     if (this.resumes.length > 0) this.resumes = this.resumes.filter(({ offset }) => offset <= to.endOffset);
     this.endOffset = to.endOffset;
     this.#bytesSinceEntry = 0;
-    if (to.sizeBytes === 0) this.firstTimestampMs = null;
+    if (to.sizeBytes > 0) return;
+    this.firstTimestampMs = null;
+    this.dirtySinceMs = null;
   }
 
   /** Puts the greatest timestamp into the time index, as the last entry of a segment that is left or closed. */

@@ -5,6 +5,7 @@ import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { Compactor } from "#ports/compactor.ts";
 import type { CompactionRequest, CompactionRun, Dirtiness } from "../../storage/compaction/log-compaction.ts";
+import { defaultLogConfig } from "../../storage/log-config.ts";
 import { seededRandom } from "../../storage/testing/log-fixture.ts";
 import { Scheduler } from "../../tasks/scheduler.ts";
 import { LogCleaner } from "./log-cleaner.ts";
@@ -15,7 +16,7 @@ const BACKOFF_MS = 15_000;
 /** A partition that is compacted when it is asked, or fails. */
 class Partition {
   readonly partition = 0;
-  readonly config = { isCompacted: true, minCleanableDirtyRatio: 0.5, tiering: null as object | null };
+  readonly config = { ...defaultLogConfig, isCompacted: true, tiering: null as object | null };
   readonly highWatermark = 9;
   firstOpen = -1;
   readonly topic: string;
@@ -33,6 +34,7 @@ class Partition {
     producers: { firstUnstable: (): number => this.firstOpen },
     compaction: {
       isDirty: true,
+      rollIfOverdue: async (): Promise<void> => void order.push(`roll ${this.topic}`),
       dirtiness: async (): Promise<Dirtiness | null> => this.need,
       run: async (_: Compactor, request: CompactionRequest): Promise<CompactionRun> => {
         order.push(this.topic);
@@ -72,6 +74,14 @@ function cleanerOf(partitions: readonly Partition[]): LogCleaner {
   cleaner.start();
   return cleaner;
 }
+
+test("a partition with max.compaction.lag.ms may roll once in a round, before it is compacted", async () => {
+  const [limited, internal] = [new Partition("limited", 0.1, true), new Partition("__internal", 0.1, true)];
+  for (const { config } of [limited, internal]) config.maxCompactionLagMs = 1;
+  cleanerOf([new Partition("other", 0.9), limited, internal]);
+  await clock.advance(BACKOFF_MS);
+  expect(order).toEqual(["roll limited", "limited", "other"]);
+});
 
 test("the dirtiest partition comes first, an overdue one before it, and one below its ratio not at all", async () => {
   const below = new Partition("below", 0.5);

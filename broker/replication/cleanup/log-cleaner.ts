@@ -6,6 +6,7 @@ import type { Random } from "#base/random.ts";
 import type { SipKey } from "#base/sip-hash.ts";
 import type { Compactor } from "#ports/compactor.ts";
 import type { CompactionRun, Dirtiness } from "../../storage/compaction/log-compaction.ts";
+import { hasCompactionDeadline } from "../../storage/log-config.ts";
 import { ItemBackoffs } from "../../tasks/item-backoffs.ts";
 import type { Scheduler } from "../../tasks/scheduler.ts";
 import type { Service } from "../../tasks/services.ts";
@@ -74,7 +75,31 @@ export class LogCleaner implements Service {
 
   /** Compacts until nothing needs it. When the broker stops, a run in progress ends with its log. */
   async #round(): Promise<void> {
-    while (!this.#options.tasks.isStopped && (await this.#cleanOne())) continue;
+    let rollAtMs = this.#clock.monotonic();
+    while (!this.#options.tasks.isStopped) {
+      // A round on a busy broker may never end.
+      if (this.#clock.monotonic() >= rollAtMs) {
+        await this.#rollOverdue();
+        rollAtMs = this.#clock.monotonic() + this.#options.limits().backoffMs;
+      }
+      if (!(await this.#cleanOne())) return;
+    }
+  }
+
+  async #rollOverdue(): Promise<void> {
+    const limited: Replica[] = [];
+    for (const replica of this.#options.replicas()) {
+      if (hasCompactionDeadline(replica.config) && this.#isCleaned(replica)) limited.push(replica);
+    }
+    for (const replica of limited) {
+      if (this.#options.tasks.isStopped || this.#backoffs.isPaused(replica)) continue;
+      await this.#attempt(replica, () => replica.log.compaction.rollIfOverdue(this.#momentOf(replica)));
+    }
+  }
+
+  /** Tiered topics are compacted in the object store. */
+  #isCleaned(replica: Replica): boolean {
+    return replica.config.isCompacted && !this.#options.isLeftAlone(replica.topic) && !isTiered(replica);
   }
 
   /** False when no partition needs it. */
@@ -84,27 +109,23 @@ export class LogCleaner implements Service {
     await this.#attempt(replica, async () => {
       const { keyBytesMax, bytesPerSecond } = this.#options.limits();
       const limits = { keyBytesMax, bytesPerSecond, hashKey: randomHashKey(this.#random) };
-      const request = { ...limits, lastStableOffset: decidedEnd(replica), nowMs: this.#clock.now() };
+      const request = { ...limits, ...this.#momentOf(replica) };
       this.#note(await replica.log.compaction.run(this.#options.compactor, request));
     });
     return true;
   }
 
   async #dirtiest(): Promise<Replica | null> {
-    const { isLeftAlone } = this.#options;
-    // Tiered topics are compacted in the object store.
-    const isCleaned = (replica: Replica): boolean =>
-      replica.config.isCompacted && replica.log.compaction.isDirty && !isLeftAlone(replica.topic) && !isTiered(replica);
     const replicas: Replica[] = [];
     for (const replica of this.#options.replicas()) {
-      if (isCleaned(replica)) replicas.push(replica);
+      if (this.#isCleaned(replica) && replica.log.compaction.isDirty) replicas.push(replica);
       else this.#backoffs.reset(replica);
     }
     let most: { replica: Replica; dirtiness: Dirtiness } | null = null;
     let ratioMax = 0;
     for (const replica of replicas) {
       if (this.#backoffs.isPaused(replica)) continue;
-      const dirtiness = await this.#attempt(replica, () => this.#dirtinessOf(replica));
+      const dirtiness = await this.#attempt(replica, () => replica.log.compaction.dirtiness(this.#momentOf(replica)));
       if (dirtiness === null || dirtiness === undefined) continue;
       ratioMax = Math.max(ratioMax, dirtiness.ratio);
       const isDue = dirtiness.isOverdue || dirtiness.ratio > replica.config.minCleanableDirtyRatio;
@@ -115,8 +136,8 @@ export class LogCleaner implements Service {
     return most?.replica ?? null;
   }
 
-  #dirtinessOf(replica: Replica): Promise<Dirtiness | null> {
-    return replica.log.compaction.dirtiness({ lastStableOffset: decidedEnd(replica), nowMs: this.#clock.now() });
+  #momentOf(replica: Replica): { lastStableOffset: Offset; nowMs: number } {
+    return { lastStableOffset: decidedEnd(replica), nowMs: this.#clock.now() };
   }
 
   /** Undefined when `work` failed: then the replica is left alone for a while. */

@@ -1,15 +1,17 @@
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import { type Offset, FIRST_OFFSET } from "#base/ids.ts";
+import { type Offset, FIRST_OFFSET, higherOffset } from "#base/ids.ts";
 import type { SipKey } from "#base/sip-hash.ts";
 import type { Compactor, RewriteResult, SourceSegment } from "#ports/compactor.ts";
 import { cleanableCount, dirtyRatio, groupSegments, type PlannedSegment } from "./compaction-plan.ts";
 import type { AbortedTransactions } from "../producers/aborted-transactions.ts";
-import type { LogConfig } from "../log-config.ts";
-import { firstTimestampOf, maxTimestampOf, type TimedLog } from "../read/log-times.ts";
+import { hasCompactionDeadline, type LogConfig } from "../log-config.ts";
+import { firstTimestampOf, maxTimestampOf, modifiedMsOf, type TimedLog } from "../read/log-times.ts";
 import type { LogTurns } from "../log-turns.ts";
 import type { ProducerStates } from "../producers/producer-state.ts";
 import { packAborted } from "./run-transactions.ts";
-import { Segment } from "../segment.ts";
+import { createSegment } from "../recovery/log-files.ts";
+import { rollIfRoom } from "../remote/spare-room.ts";
+import { Segment, segmentHolding } from "../segment.ts";
 
 /** What compaction asks of the log that it works on. */
 export interface CompactedLog extends TimedLog {
@@ -17,8 +19,11 @@ export interface CompactedLog extends TimedLog {
   readonly config: LogConfig;
   readonly producers: ProducerStates;
   readonly aborted: AbortedTransactions;
+  readonly active: Segment;
+  readonly failure: unknown;
   /** Syncs everything appended by now. */
   flush(): Promise<void>;
+  roll(): void;
   /** `next` is in the place of `sources` now. */
   replaced(sources: readonly Segment[], next: Segment): void;
   /** Records the damaged ranges of a segment. */
@@ -66,6 +71,8 @@ export class LogCompaction {
   #cuts = 0;
   #rewrites = 0;
   #runningSinceMs: number | null = null;
+  /** When `rollIfOverdue` last rolled, by the monotonic clock. */
+  #rolledMs: number | null = null;
 
   constructor(log: CompactedLog, found: { readonly cleanedEnd: Offset; readonly supersededEnd: Offset }) {
     this.#log = log;
@@ -127,6 +134,27 @@ export class LogCompaction {
     await this.#log.folder.removeSuperseded();
   }
 
+  /**
+   * Rolls the active segment once its first record has waited for `max.compaction.lag.ms`, because only closed segments
+   * are compacted. Source: KIP-354.
+   */
+  async rollIfOverdue({ lastStableOffset, nowMs }: { lastStableOffset: Offset; nowMs: number }): Promise<void> {
+    const log = this.#log;
+    const active = log.segments.at(-1);
+    // While compaction cannot reach the active segment, rolls would only add small files.
+    if (active === undefined || isDamaged(log)) return;
+    if (lastStableOffset <= higherOffset(active.baseOffset, this.#cleanedEnd)) return;
+    // A producer that sends old timestamps must not cause a compaction in every round of the cleaner.
+    if (this.#rolledMs !== null && log.clock.monotonic() - this.#rolledMs < log.config.maxCompactionLagMs) return;
+    const isActive = (): boolean => !log.isClosed && log.segments.at(-1) === active;
+    if (!(await log.turns.runInterruptibly(async () => isActive() && (await this.#isOverdue(active, nowMs))))) return;
+    await rollIfRoom(log, isActive);
+    if (isActive()) return;
+    this.#rolledMs = log.clock.monotonic();
+    // A broker may have thousands of overdue logs, whose flushes must not all run at once.
+    await log.turns.idle();
+  }
+
   /** Null when nothing that could be compacted is dirty. Throws LOG_CORRUPT. */
   async dirtiness(now: { lastStableOffset: Offset; nowMs: number }): Promise<Dirtiness | null> {
     // In its turn: segments that are looked at stay where they are.
@@ -139,11 +167,20 @@ export class LogCompaction {
     const cleanable = await this.#cleanable(now);
     const ratio = dirtyRatio(cleanable, this.#cleanedEnd);
     if (ratio === 0) return null;
-    const { maxCompactionLagMs } = this.#log.config;
     const oldest = cleanable.find(({ endOffset, sizeBytes }) => endOffset > this.#cleanedEnd && sizeBytes > 0);
-    const isLimited = maxCompactionLagMs < Number.MAX_SAFE_INTEGER && oldest !== undefined;
-    const oldestMs = isLimited ? await this.#oldestTimestamp(oldest.segment) : -1;
-    return { ratio, isOverdue: oldestMs >= 0 && now.nowMs - oldestMs > maxCompactionLagMs };
+    return { ratio, isOverdue: oldest !== undefined && (await this.#isOverdue(oldest.segment, now.nowMs)) };
+  }
+
+  /** Runs in a turn of the log. */
+  async #isOverdue(segment: Segment, nowMs: number): Promise<boolean> {
+    if (!hasCompactionDeadline(this.#log.config) || segment.writtenBytes === 0) return false;
+    if (segment.dirtySinceMs === null) {
+      // Timestamps may be missing or lie in the future, but no record was appended after the file's last write.
+      const writtenMs = Math.min((await modifiedMsOf(this.#log, segment)) ?? nowMs, nowMs);
+      const timestampMs = await this.#oldestTimestamp(segment);
+      segment.dirtySinceMs = timestampMs < 0 ? writtenMs : Math.min(timestampMs, writtenMs);
+    }
+    return nowMs - segment.dirtySinceMs > this.#log.config.maxCompactionLagMs;
   }
 
   /** That of the first batch; where it has none, as one that was emptied, of the newest. −1: of no batch. */
@@ -312,10 +349,15 @@ class Run {
     const { baseOffset } = sources[0]!;
     await turns.run(async () => {
       if (this.isOvertaken()) return await folder.removeCleaned(baseOffset);
-      await announce().catch(async (error: unknown) => {
+      try {
+        // An empty active segment may have no file yet. Recovery would then take the rewritten segment for it.
+        const next = segmentHolding(this.#log.segments, sources.at(-1)!.endOffset)!;
+        if (!next.isOnDisk) await createSegment(folder, next);
+        await announce();
+      } catch (error) {
         await folder.removeCleaned(baseOffset);
         throw error;
-      });
+      }
       await this.#swap(sources, result);
       await this.#log.indexes.store();
       this.#done(sources);
@@ -353,6 +395,8 @@ class Run {
     segment.found(result.sizeBytes);
     segment.surplusBytes = 0;
     segment.maxTimestamp = result.maxTimestamp;
+    // A run whose key map was full leaves the rest of its last segment dirty.
+    segment.dirtySinceMs = sources.at(-1)!.dirtySinceMs;
     segment.offsetIndex.file.found(...result.offsetIndex);
     segment.timeIndex.file.found(...result.timeIndex);
     segment.indexState = "verified";

@@ -1,5 +1,6 @@
 import { isTidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
+import { hasCompactionDeadline } from "../log-config.ts";
 import type { LogCore } from "../log-core.ts";
 import { claimedTimestampOf, modifiedMsOf } from "../read/log-times.ts";
 import { type Segment, segmentHolding } from "../segment.ts";
@@ -15,7 +16,7 @@ export interface LocalRetentionOptions {
 /** See PartitionLog.localRetentionEnd. */
 export async function localRetentionEnd(log: LogCore, options: LocalRetentionOptions): Promise<Offset> {
   const expiredEnd = await expiredEndOf(log, options);
-  if (expiredEnd === log.ends.logEnd || isAllDeleted(log)) await rollIfDue(log);
+  if (expiredEnd === log.ends.logEnd || isAllDeleted(log) || hasErasedRecords(log)) await rollIfDue(log);
   const remote = log.tiers?.remote;
   if (remote === undefined || log.turns.isCutting) return log.localStart;
   const end = boundaryBelow(log, lowerOffset(lowerOffset(expiredEnd, options.highWatermark), remote.endOffset));
@@ -28,6 +29,10 @@ const boundaryBelow = ({ ends, segments }: LogCore, offset: Offset): Offset =>
 
 /** A follower applies no total retention, so nothing else closes an active segment that the leader has deleted. */
 const isAllDeleted = ({ ends, config }: LogCore): boolean => config.tiering !== null && ends.logStart === ends.logEnd;
+
+/** The active segment still has records that the store has compacted, and `max.compaction.lag.ms` bounds their life. */
+const hasErasedRecords = ({ config, tiers, active }: LogCore): boolean =>
+  hasCompactionDeadline(config) && tiers !== null && active.baseOffset < tiers.remote.cleanedEnd;
 
 /**
  * An active segment that has expired is closed, so that it is uploaded and can be dropped while appends continue. While

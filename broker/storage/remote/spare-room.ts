@@ -1,14 +1,28 @@
 import { isTidemarkError } from "#base/errors.ts";
 import { TEMPORARY_SUFFIX } from "../files/file-names.ts";
-import type { LogCore } from "../log-core.ts";
+import type { LogFolder } from "../log-folder.ts";
+import type { LogTurns } from "../log-turns.ts";
 import { encodeSnapshot } from "../producers/producer-snapshot.ts";
+import type { ProducerStates } from "../producers/producer-state.ts";
+import type { Segment } from "../segment.ts";
+
+/** What a roll without an append needs of its log. */
+export interface RollingLog {
+  readonly folder: LogFolder;
+  readonly turns: LogTurns;
+  readonly producers: ProducerStates;
+  readonly active: Segment;
+  readonly isClosed: boolean;
+  readonly failure: unknown;
+  roll(): void;
+}
 
 const PROBE_NAME = `probe${TEMPORARY_SUFFIX}`;
 /** For index entries and leader epochs. */
 const SPARE_BYTES = 4096;
 
 /** Whether the disk takes about as many bytes as a flush writes. A flush that finds the disk full fails the log. */
-export async function hasRoomToFlush(log: LogCore): Promise<boolean> {
+export async function hasRoomToFlush(log: RollingLog): Promise<boolean> {
   const { folder } = log;
   const probe = async (): Promise<boolean> => {
     const file = log.isClosed ? null : await folder.shared.disk.open(`${folder.path}/${PROBE_NAME}`, { create: true });
@@ -30,7 +44,7 @@ export async function hasRoomToFlush(log: LogCore): Promise<boolean> {
 }
 
 /** Rolls the active segment if it has records, the disk has room for its flush, and `isWanted` still holds. */
-export async function rollIfRoom(log: LogCore, isWanted: () => boolean): Promise<void> {
+export async function rollIfRoom(log: RollingLog, isWanted: () => boolean): Promise<void> {
   const canRoll = (): boolean =>
     !log.isClosed && log.failure === null && !log.turns.isCutting && log.active.endOffset > log.active.baseOffset;
   if (canRoll() && (await hasRoomToFlush(log)) && canRoll() && isWanted()) log.roll();

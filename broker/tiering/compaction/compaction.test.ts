@@ -89,6 +89,25 @@ describe("compaction in the object store", () => {
     expect(await scene.read()).toBe("a=2");
   });
 
+  test("meets max.compaction.lag.ms despite remote.copy.lag.ms", async () => {
+    const topic = { ...NEVER, "max.compaction.lag.ms": "2000", "remote.copy.lag.ms": "600000" };
+    const scene = await CompactedScene.start({ topic });
+    await scene.settle("a=1 a=2");
+    expect(await scene.read()).toBe("a=1 a=2");
+    await scene.run(3000);
+    expect(await scene.read()).toBe("a=2");
+  });
+
+  test("with max.compaction.lag.ms also removes the replaced records from the disks of a busy topic", async () => {
+    const scene = await CompactedScene.start({ topic: { ...NEVER, "max.compaction.lag.ms": "2000" } });
+    scene.write("a=1 a=2");
+    for (let count = 0; count < 400; count++) {
+      scene.write(`b=${count}`);
+      await scene.run(20);
+    }
+    for (const id of scene.disks.keys()) expect(scene.replica(id).log.copyStart).toBeGreaterThan(1);
+  });
+
   test("takes several runs if the keys do not fit in log.cleaner.dedupe.buffer.size", async () => {
     const config = { "log.cleaner.dedupe.buffer.size": "65536", "remote.log.segment.bytes": "200000" };
     const scene = await CompactedScene.start({ topic: EAGER, config });

@@ -1,6 +1,6 @@
 import { FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
 import { dirtyRatio } from "../../storage/compaction/compaction-plan.ts";
-import type { LogConfig } from "../../storage/log-config.ts";
+import { hasCompactionDeadline, type LogConfig } from "../../storage/log-config.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
 import { batchPositions, lastOffsetOf, newestTimestampOf } from "#protocol/records/record-batch.ts";
 import type { Manifest, RemoteSegment } from "../../remote/format/manifest.ts";
@@ -90,7 +90,7 @@ export class RewriteNeed {
     const [oldest] = dirtySegments(cleanable, manifest.cleanedEnd);
     if (oldest === undefined) return { ...NO_NEED, validUntilMs: cleanableAtMs };
     const ratio = dirtyRatio(cleanable, manifest.cleanedEnd);
-    const isLimited = maxCompactionLagMs < Number.MAX_SAFE_INTEGER;
+    const isLimited = hasCompactionDeadline(replica.config);
     const overdueAtMs = isLimited ? (await this.#oldestDirtyMs(oldest, manifest)) + maxCompactionLagMs + 1 : NEVER;
     const isOverdue = nowMs >= overdueAtMs;
     const due = isOverdue || ratio > minCleanableDirtyRatio ? "compaction" : null;

@@ -18,6 +18,8 @@ export class UploadSchedule {
   /** The records below this offset are due, even if they do not fill a remote segment. */
   #dueEnd = FIRST_OFFSET;
   #ignoresLag = false;
+  /** `max.compaction.lag.ms` overrides `remote.copy.lag.*` until the records below this offset are uploaded. */
+  #overdueEnd = FIRST_OFFSET;
   /** The first record that is not uploaded, and when the leader first saw it. */
   #oldest: { readonly offset: Offset; readonly sinceMs: number } | null = null;
   #dueSinceMs: number | null = null;
@@ -52,8 +54,10 @@ export class UploadSchedule {
     const offset = higherOffset(this.#publishedEnd, replica.log.logStart);
     if (offset >= replica.lastStableOffset) this.#oldest = null;
     else if (this.#oldest?.offset !== offset) this.#oldest = { offset, sinceMs: nowMs };
+    const isOverdue = config.isCompacted && this.#ageMs >= config.maxCompactionLagMs;
+    if (isOverdue && offset >= this.#overdueEnd) this.#overdueEnd = replica.lastStableOffset;
     // With backup, records that wait for their remote segment are in bundles, all of which a restore must read.
-    this.#ignoresLag = isShortOfSpace || context.isBackedUp();
+    this.#ignoresLag = isShortOfSpace || context.isBackedUp() || offset < this.#overdueEnd;
     if (this.#oldest === null) return;
     const { to, closedEnd, sizeBytes } = this.backlog;
     if (isRound || isShortOfSpace) this.#dueEnd = higherOffset(this.#dueEnd, closedEnd);
