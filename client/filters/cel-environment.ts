@@ -12,6 +12,7 @@ import {
 import { strings } from "@bufbuild/cel/ext";
 import { RE2JS } from "re2js";
 import { getOrCreate } from "#base/maps.ts";
+import { jsonDivisions } from "./cel-division.ts";
 
 const PATTERNS_MAX = 64;
 const PATTERN_LENGTH_MAX = 2000;
@@ -56,12 +57,14 @@ function metered(original: CelFunc, allowance: Allowance): CelFunc {
 
 /** CEL's standard functions and some of its string extensions, with limits on the memory that they take. */
 export function celEnvironment(allowance: Allowance): CelEnv {
-  const { INT, DOUBLE } = CelScalar;
+  const { INT, UINT, DOUBLE } = CelScalar;
   // JSON has one type of number: the same field is 10 in one record and 10.5 in the next.
   const mixed = Object.entries(ARITHMETIC).flatMap(([name, apply]) => [
     celFunc(name, [INT, DOUBLE], DOUBLE, (a, b) => apply(Number(a), b)),
     celFunc(name, [DOUBLE, INT], DOUBLE, (a, b) => apply(a, Number(b))),
   ]);
+  // A JSON integer above the range of int is a uint.
+  const remainder = celFunc("_%_", [UINT, INT], INT, (a, b) => a.value % b);
   const creating = [...celEnv().funcs].filter(({ result }) => ["string", "bytes", "list"].includes(result.name));
   const extensions = [...strings].filter(({ name }) => STRING_FUNCTIONS.includes(name));
   // By default the library compiles a pattern again for each record.
@@ -72,6 +75,7 @@ export function celEnvironment(allowance: Allowance): CelEnv {
     if (patterns.size === PATTERNS_MAX) patterns.clear();
     return getOrCreate(patterns, pattern, () => RE2JS.compile(pattern));
   };
-  const funcs = [...mixed, ...[...creating, ...extensions].map((one) => metered(one, allowance))];
+  const limited = [...creating, ...extensions].map((one) => metered(one, allowance));
+  const funcs = [...mixed, ...jsonDivisions(), remainder, ...limited];
   return celEnv({ funcs, re2: { compile } });
 }

@@ -3,6 +3,8 @@ const TIME_ADVICE = 'write a time as in `timestamp > timestamp("2026-11-28T12:00
 const DURATION_ADVICE =
   'write a duration in h, m, s or ms, as in `timestamp - timestamp("2026-11-28T12:00:00Z") < duration("24h")`';
 const LIST_ADVICE = 'test a list as in `"a" in value.tags`';
+const INTEGER_ADVICE = "to drop a fraction, convert numbers as in `int(value.total / 10) % 2 == 0`";
+const DOUBLE_ADVICE = "convert numbers as in `double(value.total) * 1.5 > 100`";
 
 const NO_OVERLOAD = /^found no matching overload for '?(.+?)'? applied to '(.*)'$/;
 const TYPE_MISMATCH = /^type mismatch: (?:expected bool, got|(iterable) vs) (.+)$/;
@@ -32,7 +34,7 @@ function adviceFor(operator: string, types: readonly string[]): string {
   if (operator === "in") return 'search a string as in `value.name.contains("a")`';
   if (isFunction) return 'convert the operands, as in `string(value.id).startsWith("4")`';
   if (has("bool")) return CONDITION_ADVICE;
-  if (types.every((type) => NUMBERS.includes(type))) return "convert numbers as in `int(value.total) % 2 == 0`";
+  if (types.every((type) => NUMBERS.includes(type))) return operator === "%" ? INTEGER_ADVICE : DOUBLE_ADVICE;
   return "write numbers without quotes, and convert a string as in `double(key) > 100`";
 }
 

@@ -1,6 +1,7 @@
 import { celType, isCelError, parse, plan } from "@bufbuild/cel";
 import { TidemarkError } from "#base/errors.ts";
 import { isObject } from "#base/shape.ts";
+import { type Call, selectDivision } from "./cel-division.ts";
 import { celEnvironment } from "./cel-environment.ts";
 import { CONDITION_ADVICE, explainedError } from "./cel-errors.ts";
 import { VARIABLES } from "./cel-variables.ts";
@@ -12,14 +13,14 @@ const ERROR_LENGTH_MAX = 300;
 interface Names {
   readonly identifiers: Set<string>;
   readonly bound: Set<string>;
-  readonly functions: Set<string>;
+  readonly calls: Call[];
 }
 
 function collectNames(node: unknown, names: Names): Names {
   if (!isObject(node) && !Array.isArray(node)) return names;
   const fields = node as Record<string, unknown>;
   if (fields["case"] === "identExpr") names.identifiers.add((fields["value"] as { name: string }).name);
-  if (fields["case"] === "callExpr") names.functions.add((fields["value"] as { function: string }).function);
+  if (fields["case"] === "callExpr") names.calls.push(fields["value"] as Call);
   if (fields["case"] === "comprehensionExpr") {
     const { iterVar, accuVar } = fields["value"] as { iterVar: string; accuVar: string };
     names.bound.add(iterVar).add(accuVar);
@@ -45,15 +46,16 @@ function parsed(source: string): ReturnType<typeof parse> {
 export function celFilter(source: string): Filter {
   const allowance = { createdBytes: 0 };
   const [env, expression] = [celEnvironment(allowance), parsed(source)];
-  const names = collectNames(expression.expr, { identifiers: new Set(), bound: new Set(), functions: new Set() });
+  const names = collectNames(expression.expr, { identifiers: new Set(), bound: new Set(), calls: [] });
   for (const name of names.identifiers) {
     if (Object.hasOwn(VARIABLES, name) || names.bound.has(name) || TYPE_NAMES.includes(name)) continue;
     throw invalid(`${name} is not a variable; use value.${name}, or one of ${Object.keys(VARIABLES).join(", ")}`);
   }
-  for (const name of names.functions) {
+  for (const { function: name } of names.calls) {
     // The names of operators start with punctuation.
     if (/^[a-z]/i.test(name) && env.funcs.find(name) === undefined) throw invalid(`${name} is not a function`);
   }
+  for (const call of names.calls) selectDivision(call);
   const evaluate = plan(env, expression) as (bindings: Record<string, unknown>) => ReturnType<ReturnType<typeof plan>>;
   const used = Object.entries(VARIABLES).filter(([name]) => names.identifiers.has(name));
   const bindings: Record<string, unknown> = {};

@@ -79,6 +79,22 @@ describe("a CEL filter", () => {
     ['partition == 3 && offset == 17 && timestamp > timestamp("2023-11-14T22:13:19Z")', ""],
   ])("%s is true", (source, value) => expect(verdict(source, value)).toBe(true));
 
+  test.each([
+    ["value.a / 100 > 4.97 && value.a / 100 == 4.99 && int(value.a / 100) == 4", '{"a":499}'],
+    ["value.a / 100 == 4.99 && 1 / value.b == 0.25 && -value.a / value.b == -124.75", '{"a":499.0,"b":4}'],
+    ["(value[0] + 1) / 2 == 1.5 && value.all(n, n / 4 == 0.5) && value[0] / 4 / 2 == 0.25", "[2]"],
+    ["value.a / offset == 0.5 && (true ? value.b : 1) / 2 == 0.5", '{"a":8.5,"b":1}'],
+    ["offset / 2 == 8 && partition / 2 == 1 && 7 / 2 == 3 && size(value) / 2 == 0 && int(value.a) / 2 == 1", '{"a":3}'],
+    ["value.a / 1 == 9007199254740993 && value.a / 1 > 9007199254740992 && value.a % 2 == 1", '{"a":9007199254740993}'],
+    ["int(value.a / 1000000000) == 1700000000 && value.a / 1000000000 < 1700000001", '{"a":1700000000999999999}'],
+    ["value.a / 1000000000 > 1700000000 && -value.a / 1000000000 < -1700000000", '{"a":1700000000000000001}'],
+    ["value.a / 1 == 18446744073709551615u && value.a % 10 == 5 && value.a / 1e19 > 1.8", '{"a":18446744073709551615}'],
+  ])("divides so that %s", (source, value) => expect(verdict(source, value)).toBe(true));
+
+  test("has no result for a division by zero", () => {
+    expect(verdict("value.a / value.b > 1", '{"a":1,"b":0}')).toBe("int divide by zero");
+  });
+
   test("sees the last header of a name, and the decoded value", () => {
     const headers = ["a", "b"].map((value) => [Buffer.from("via"), Buffer.from(value)] as const);
     const filter = celFilter('headers.via == "b" && value.total > 5');
@@ -110,6 +126,9 @@ describe("a CEL filter", () => {
     ["value.n.exists(x, x)", "cannot iterate over int; test a list"],
     ['"a" in value.s', "cannot apply in to string and string; search a string"],
     ["value.d % 2 == 1", "convert numbers"],
+    ["value.n / 1 % 2 == 1", "cannot apply % to double and int; to drop a fraction"],
+    ["value.s / 2 == 1", "cannot apply / to string and int"],
+    ["value.d * 2u == 1", "convert numbers as in `double("],
     ['value.s > b"a"', "write bytes"],
     ["value.n && true", "write a condition"],
     ["!value.n", "write a condition"],
