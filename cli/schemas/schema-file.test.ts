@@ -30,8 +30,25 @@ test.each([
   ["a.avsc", Buffer.from('"Größe"', "latin1"), "is not valid UTF-8"],
   ["a.avsc", Buffer.from('"int"', "utf16le"), "is not valid UTF-8"],
   ["a.json", '{"type":"record"}', "is an Avro schema, but .json means JSON Schema; add --type avro"],
+  ["a.json", '{"schemaType":"JSON","schema":"{}"}', /wraps one in "schema"; .* --type json$/],
+  ["a.json", '{"subject":"a","id":1,"schema":"\\"int\\"","references":[]}', /wraps one .* --type avro$/],
+  ["a.avsc", '{"schema":"\\"int\\""}', "wraps one"],
+  ["a.proto", '{"schemaType":"PROTOBUF","schema":"message A {}"}', "--type protobuf"],
+  ["a.json", '{"schema":{"type":"object"},"payload":{}}', "wraps one"],
+  ["a.json", '{"id":1,"title":"A book","author":{"name":"A"}}', "has no keyword of JSON Schema"],
 ])("an unusable file is rejected: %s %#", async (name, content, message) => {
   await expect(schemaIn(fileWith(name, content), undefined)).rejects.toThrow(message);
+});
+
+test.each([
+  "{}",
+  "true",
+  '{"title":"Anything","$comment":""}',
+  '{"type":"object","schema":"v1"}',
+  '{"$schema":"http://json-schema.org/draft-07/schema#","owner":"shop"}',
+  '{"components":{"schemas":{"Id":{"type":"integer"}}}}',
+])("%s is a JSON Schema", async (schema) => {
+  expect(await schemaIn(fileWith("a.json", schema), undefined)).toEqual({ schema, schemaType: "JSON" });
 });
 
 test("a reference names a subject in any context, and by default its latest version", () => {

@@ -114,6 +114,9 @@ const SHAPES = new Map<string, Shape>([
   ...each(schemaMap, "$defs definitions"),
 ]);
 
+/** Whether the keyword restricts documents in any draft. */
+export const isAssertion = (keyword: string): boolean => ASSERTIONS.has(keyword);
+
 const FIRST_DRAFTS = new Map(
   Object.entries({
     6: "const contains propertyNames",
