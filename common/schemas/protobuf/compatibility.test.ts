@@ -95,7 +95,7 @@ test("a message describes the change from the old schema to the new one, in both
     rule: SCALAR,
     path: "p.M.total",
     problem: "the type of field 3 changed from sint32 to string",
-    remedy: "use one of the types sint32, sint64, or give the field a new number and reserve the old one",
+    remedy: "keep the type sint32, or give the field a new number and reserve the old one",
   };
   expect(compare(old, now, "reader")).toEqual([expected]);
   expect(compare(now, old, "writer")).toEqual([expected]);

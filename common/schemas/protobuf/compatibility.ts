@@ -123,11 +123,9 @@ class Comparison {
     const path = `${messagePath}.${now.name}`;
     const rule = typeChange(fields);
     if (rule !== null) {
-      const types =
-        old.encoding.length > 1 ? `one of the types ${old.encoding.join(", ")}` : `the type ${old.typeName}`;
       return this.#report(rule, path, {
         problem: `the type of field ${now.number} changed from ${old.typeName} to ${now.typeName}`,
-        remedy: `use ${types}, or give the field a new number and reserve the old one`,
+        remedy: `keep the type ${old.typeName}, or give the field a new number and reserve the old one`,
       });
     }
     if (reader.message !== null) this.#queue({ reader: reader.message, writer: writer.message! });
