@@ -79,10 +79,11 @@ export async function checkCompatibility(
 
 async function incompatibilities(
   execution: Execution,
-  { subject, source }: Submission,
+  submission: Submission,
   ascending: readonly Version[],
 ): Promise<readonly string[]> {
   const { state } = execution;
+  const { subject, source } = submission;
   const level = state.level(subject);
   if (level === "NONE" || ascending.length === 0) return [];
   const versions = (level.endsWith("_TRANSITIVE") ? ascending.toReversed() : ascending.slice(-1)).map((one) => ({
@@ -90,7 +91,9 @@ async function incompatibilities(
     schema: sourceOf(state, schemaOf(state, one)),
   }));
   const directions = { backward: !level.startsWith("FORWARD"), forward: !level.startsWith("BACKWARD") };
-  return run(execution, { kind: "compare", schema: source, versions, ...directions });
+  // A subject's versions can differ in their units. No new schema could then match all of them.
+  const unitsVersion = findVersion(state, submission) === undefined ? versions[0]!.version : undefined;
+  return run(execution, { kind: "compare", schema: source, versions, ...directions, unitsVersion });
 }
 
 /** The outcome of a registration that changes nothing, or null. It does not have to wait for other changes. */

@@ -20,6 +20,8 @@ export type SchemaJob =
       readonly backward: boolean;
       /** Each version must read the data of the new schema. */
       readonly forward: boolean;
+      /** The version whose scales and time units the new schema must keep. */
+      readonly unitsVersion?: number | undefined;
     };
 
 /** Two schemas are the same if `fingerprint` is equal, and either `form` differs or `formFingerprint` is equal too. */

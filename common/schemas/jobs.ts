@@ -63,8 +63,13 @@ function compare(job: SchemaJob & { kind: "compare" }, language: SchemaLanguage<
       return [`${problem} (SCHEMA_TYPE_CHANGED). To make it compatible, keep the type, or use another subject.`];
     }
     const old = language.parse(schema);
-    const backward = job.backward ? language.incompatibilities({ reader: parsed, writer: old, changed: "reader" }) : [];
-    const forward = job.forward ? language.incompatibilities({ reader: old, writer: parsed, changed: "writer" }) : [];
+    const comparesUnits = version === job.unitsVersion;
+    const backward = job.backward
+      ? language.incompatibilities({ reader: parsed, writer: old, changed: "reader", comparesUnits })
+      : [];
+    const forward = job.forward
+      ? language.incompatibilities({ reader: old, writer: parsed, changed: "writer", comparesUnits })
+      : [];
     const messages = [
       ...backward.map((found) => messageOf(`The new schema cannot read data of version ${version}`, found)),
       ...forward.map((found) => messageOf(`Version ${version} cannot read data of the new schema`, found)),

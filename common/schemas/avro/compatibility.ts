@@ -1,5 +1,6 @@
 import { checkDepth } from "../limits.ts";
 import type { Incompatibility } from "../schema-language.ts";
+import { UNIT_RULE } from "../units.ts";
 import {
   ambiguousAlias,
   missingBranch,
@@ -10,6 +11,7 @@ import {
   type Place,
   sizeMismatch,
   typeMismatch,
+  unitMismatch,
 } from "./incompatibilities.ts";
 import {
   type AvroField,
@@ -23,6 +25,7 @@ import {
   type UnionType,
 } from "./model.ts";
 import { normalizeAvro } from "./printer.ts";
+import { unitOf } from "./units.ts";
 
 /** The other types that a reader's type can read. */
 const PROMOTIONS: Partial<Record<AvroType["kind"], readonly AvroType["kind"][]>> = {
@@ -36,10 +39,16 @@ const FINDINGS_MAX = 50;
 
 type Findings = readonly Incompatibility[];
 
-/** Avro's schema resolution, with the verdicts of Apache Avro's `SchemaCompatibility`. */
-export function avroIncompatibilities(pair: Pair<AvroSchema> & Pick<Place, "changed">): Incompatibility[] {
-  const { reader, writer, changed } = pair;
-  const found = new Comparison().types({ reader: reader.type, writer: writer.type }, { path: "", changed }, 0);
+/** Avro's schema resolution, with the verdicts of Apache Avro's `SchemaCompatibility`, which compares no units. */
+export function avroIncompatibilities(
+  pair: Pair<AvroSchema> & Pick<Place, "changed"> & { readonly comparesUnits?: boolean },
+): Incompatibility[] {
+  const { reader, writer, changed, comparesUnits = false } = pair;
+  const found = new Comparison({ comparesUnits }).types(
+    { reader: reader.type, writer: writer.type },
+    { path: "", changed },
+    0,
+  );
   // Readers apply no aliases to data of their own schema.
   const isOnlyAmbiguous = found.length > 0 && found.every(({ rule }) => rule === "AMBIGUOUS_FIELD_ALIAS");
   return isOnlyAmbiguous && normalizeAvro(reader) === normalizeAvro(writer) ? [] : [...found];
@@ -62,6 +71,11 @@ class Comparison {
   readonly #results = new Map<NamedType, Map<NamedType, Result>>();
   readonly #compatiblePairs: Pair<NamedType>[] = [];
   readonly #indexes = new Map<UnionType, Map<string, AvroType[]>>();
+  readonly #comparesUnits: boolean;
+
+  constructor({ comparesUnits }: { comparesUnits: boolean }) {
+    this.#comparesUnits = comparesUnits;
+  }
 
   types({ reader, writer }: Pair, place: Place, depth: number): Findings {
     // A recursive schema can be compared to a greater depth than it is written.
@@ -69,19 +83,24 @@ class Comparison {
     if (writer.kind === "union")
       return merged(writer.branches.map((branch) => this.types({ reader, writer: branch }, place, depth + 1)));
     if (reader.kind === "union") return this.#union(reader, writer, place, depth + 1);
-    if (reader.kind !== writer.kind)
-      return PROMOTIONS[reader.kind]?.includes(writer.kind) ? [] : [typeMismatch({ reader, writer }, place)];
+    if (reader.kind !== writer.kind && !PROMOTIONS[reader.kind]?.includes(writer.kind))
+      return [typeMismatch({ reader, writer }, place)];
     if ("items" in reader && "items" in writer) {
       const path = `${place.path}${reader.kind === "map" ? "{}" : "[]"}`;
       return this.types({ reader: reader.items, writer: writer.items }, { ...place, path }, depth + 1);
     }
-    if (!isNamed(reader) || !isNamed(writer)) return [];
+    if (!isNamed(reader) || !isNamed(writer)) return this.#units({ reader, writer }, place);
     const pair = { reader, writer };
     return namesMatch(pair) ? this.#once(pair, place, depth + 1) : [nameMismatch(pair, place)];
   }
 
+  #units(types: Pair, place: Place): Findings {
+    if (!this.#comparesUnits) return [];
+    const [reader, writer] = [unitOf(types.reader), unitOf(types.writer)];
+    return reader === null || writer === null || reader === writer ? [] : [unitMismatch({ reader, writer }, place)];
+  }
+
   #union(union: UnionType, writer: AvroType, place: Place, depth: number): Findings {
-    if (!isNamed(writer) && this.#branches(union, `promoted ${writer.kind}`).length > 0) return [];
     // The branch with the same full name is the likeliest to match, and explains a failure best.
     const keys = [`same ${branchNameOf(writer)}`];
     if (isNamed(writer)) keys.push(`simple ${simpleNameOf(writer.name)}`, `alias ${writer.name}`);
@@ -92,7 +111,11 @@ class Comparison {
         if (findings.length === 0) return findings;
         closest ??= findings;
       }
+      // A reader does not look at units when it selects a branch.
+      if (closest?.every(({ rule }) => rule === UNIT_RULE)) return closest;
     }
+    const [promoted] = this.#branches(union, `promoted ${writer.kind}`);
+    if (promoted !== undefined) return this.#units({ reader: promoted, writer }, place);
     return closest ?? [missingBranch({ reader: union, writer }, place)];
   }
 
@@ -146,7 +169,7 @@ class Comparison {
       return missing.length === 0 || hasDefault ? [] : [missingSymbols(reader.name, missing, place)];
     }
     const sizesDiffer = reader.kind === "fixed" && writer.kind === "fixed" && reader.size !== writer.size;
-    return sizesDiffer ? [sizeMismatch({ reader, writer }, place)] : [];
+    return sizesDiffer ? [sizeMismatch({ reader, writer }, place)] : this.#units({ reader, writer }, place);
   }
 
   #field(field: AvroField, { fields }: RecordType, place: Place, depth: number): Findings {

@@ -1,7 +1,8 @@
 import type { Incompatibility } from "../schema-language.ts";
+import { UNIT_RULE, unitRemedy } from "../units.ts";
 import { type AvroField, type AvroType, describeType, excerpt, type FixedType, type NamedType } from "./model.ts";
 
-/* The messages of compatibility.ts. All rules except AMBIGUOUS_FIELD_ALIAS have Apache Avro's names. */
+/* The messages of compatibility.ts. Rules have Apache Avro's names, except AMBIGUOUS_FIELD_ALIAS and UNIT_CHANGED. */
 
 export interface Place {
   readonly path: string;
@@ -47,6 +48,11 @@ export function sizeMismatch(pair: Pair<FixedType>, place: Place): Incompatibili
   const { old, next } = byAge(pair, place);
   const problem = `the size of ${next.name} changed from ${old.size} to ${next.size}`;
   return { rule: "FIXED_SIZE_MISMATCH", path: place.path, problem, remedy: `keep the size ${old.size}` };
+}
+
+export function unitMismatch(units: Pair<string>, place: Place): Incompatibility {
+  const problem = `${units.writer} would be read as ${units.reader}, which changes its value`;
+  return { rule: UNIT_RULE, path: place.path, problem, remedy: unitRemedy(byAge(units, place).old) };
 }
 
 export function missingSymbols(name: string, symbols: readonly string[], { path, changed }: Place): Incompatibility {

@@ -11,6 +11,7 @@ import {
   compareNot,
   compareOpaqueKeywords,
   compareTypes,
+  compareUnits,
   typeNames,
 } from "./value-rules.ts";
 
@@ -38,7 +39,12 @@ export class Comparison {
   readonly #open = new Map<string, boolean>();
   /** The compatible pairs, in the order of their results. */
   readonly #accepted: string[] = [];
+  readonly #comparesUnits: boolean;
   #depth = 0;
+
+  constructor({ comparesUnits }: { comparesUnits: boolean }) {
+    this.#comparesUnits = comparesUnits;
+  }
 
   /** Empty if `reader` accepts every value that is valid under all of `writers`. */
   readonly compare = (reader: Subschema, writers: Parts): readonly Finding[] => {
@@ -128,10 +134,12 @@ export class Comparison {
 
   #compareKeywords(reader: Subschema, writer: Parts): readonly Finding[] {
     const types = reader.types & typesOf(writer);
-    if (types === 0 && reader.isConnectBytes && writer.some((part) => part.isConnectBytes)) return [];
     const context: RuleContext = { reader, writer, types, analysis: this.#analysis, compare: this.compare };
+    const units = this.#comparesUnits ? compareUnits(context) : [];
+    if (types === 0 && reader.isConnectBytes && writer.some((part) => part.isConnectBytes)) return units;
     if (types === 0) return compareTypes(context);
     return [
+      ...units,
       ...compareTypes(context),
       ...compareEnums(context),
       ...compareLimits(context),

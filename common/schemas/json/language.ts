@@ -33,6 +33,8 @@ export const jsonSchema: SchemaLanguage<JsonSchema> = {
     };
   },
   print: ({ json }) => printJson(json),
-  incompatibilities: ({ reader, writer, changed }) =>
-    new Comparison().compare(reader.root, [writer.root]).map((finding) => incompatibilityOf(finding, changed)),
+  incompatibilities: ({ reader, writer, changed, comparesUnits = false }) =>
+    new Comparison({ comparesUnits })
+      .compare(reader.root, [writer.root])
+      .map((finding) => incompatibilityOf(finding, changed)),
 };

@@ -8,6 +8,7 @@ import {
   normalizedJson,
 } from "../json-text.ts";
 import { reject } from "../limits.ts";
+import { connectUnit } from "../units.ts";
 import type { Documents, Location } from "./documents.ts";
 import { asList, assertionsOf, draftOf, isSchema, pointerToken, subschemasOf, TYPES } from "./keywords.ts";
 import { Subschema } from "./subschema.ts";
@@ -56,6 +57,8 @@ class KeywordReader {
     const { json } = this.#location;
     schema.hasDefault = isJsonObject(json) && json.has("default");
     schema.isConnectBytes = isJsonObject(json) && json.get("connect.type") === "bytes";
+    if (isJsonObject(json))
+      schema.unit = connectUnit({ name: json.get("title"), parameters: json.get("connect.parameters") });
     this.#readValues(schema);
     this.#readContainers(schema);
     this.#readCombinators(schema);

@@ -41,6 +41,8 @@ export class Subschema {
   hasDefault = false;
   /** Kafka Connect's converter has written bytes both as a string and as a number. */
   isConnectBytes = false;
+  /** Of a decimal or a time of Kafka Connect. */
+  unit: string | null = null;
   /** The number of keywords and their entries, except `allOf`. It is 0 if the schema itself asserts nothing. */
   size = 0;
   /** Two subschemas are equal if their texts and, in turn, their schemas are equal. Annotations are omitted. */

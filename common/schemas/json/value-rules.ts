@@ -1,4 +1,5 @@
 import { JsonNumber, printJson } from "../json-text.ts";
+import { UNIT_RULE, unitRemedy } from "../units.ts";
 import { typesOf } from "./analysis.ts";
 import { ANY_TYPE, TYPES } from "./keywords.ts";
 import { typeOf } from "./linker.ts";
@@ -36,6 +37,20 @@ export function compareTypes({ reader, writer, types }: RuleContext): Finding[] 
       path: reader.path,
       problem: [`allows ${typeNames(reader.types)}`, `allows ${typeNames(written)}`],
       remedy: [`allow ${typeNames(written)}`, `allow only ${typeNames(reader.types)}`],
+    },
+  ];
+}
+
+export function compareUnits({ reader: { unit, path }, writer }: RuleContext): Finding[] {
+  const units = writer.flatMap((part) => part.unit ?? []);
+  const [written] = units;
+  if (unit === null || written === undefined || units.includes(unit)) return [];
+  return [
+    {
+      rule: UNIT_RULE,
+      path,
+      problem: [`has ${unit}`, `has ${written}`],
+      remedy: [unitRemedy(written), unitRemedy(unit)],
     },
   ];
 }

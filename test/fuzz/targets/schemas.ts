@@ -47,7 +47,10 @@ function checked(language: SchemaLanguage<unknown>, source: SchemaSource): unkno
   const reparsed = (text: string): CanonicalSchema => {
     const again = language.parse({ ...source, text });
     if (isValid) assert.equal(language.violation?.(again) ?? null, null);
-    assert.deepEqual(language.incompatibilities({ reader: schema, writer: again, changed: "reader" }), []);
+    assert.deepEqual(
+      language.incompatibilities({ reader: schema, writer: again, changed: "reader", comparesUnits: true }),
+      [],
+    );
     return language.canonical(again);
   };
   try {
@@ -98,10 +101,14 @@ function targetOf({ name, type, references, separator, samples }: Kind): Target 
   const decode = (input: Buffer): boolean => {
     const texts = separator === null ? [input.toString("base64")] : input.toString().trimEnd().split(separator, 2);
     const [reader, writer = reader] = texts.map((text) => checked(language, { text, references }));
-    const [backward, forward] = (["reader", "writer"] as const).map(
-      (changed) => language.incompatibilities({ reader, writer, changed }).length === 0,
-    );
-    assert.equal(backward, forward, "the verdict must not depend on which schema is the new one");
+    const [withoutUnits, withUnits] = [false, true].map((comparesUnits) => {
+      const [backward, forward] = (["reader", "writer"] as const).map(
+        (changed) => language.incompatibilities({ reader, writer, changed, comparesUnits }).length === 0,
+      );
+      assert.equal(backward, forward, "the verdict must not depend on which schema is the new one");
+      return backward;
+    });
+    assert(withoutUnits || !withUnits, "comparing units must not accept a change that is otherwise rejected");
     return true;
   };
   return {
@@ -125,7 +132,11 @@ function parses(type: SchemaType, source: SchemaSource): boolean {
 function avroSamples(): string[] {
   const pairs = Array.from({ length: 30 }, (_, seed) => avroPair(seed).texts);
   const usable = pairs.filter((texts) => texts.every((text) => parses("AVRO", { text, references: [] })));
-  return usable.map((texts) => texts.map((text) => text.replace(/\n */g, "")).join("\n"));
+  const decimal = (scale: number): string =>
+    JSON.stringify(["null", { type: "bytes", logicalType: "decimal", precision: 9, scale }]);
+  return [...usable, [decimal(2), decimal(4)]].map((texts) =>
+    texts.map((text) => text.replace(/\n */g, "")).join("\n"),
+  );
 }
 
 export function schemaTargets(): Target[] {
