@@ -75,3 +75,21 @@ test("a value that was exported without decoding is not encoded twice", async ()
   const withHeader = JSON.stringify({ offset: 0, value: "1", headers: { __value_schema_id: PREFIX } });
   await expect(rewritten(() => withHeader)).rejects.toThrow("value was exported without decoding");
 });
+
+test.each([
+  ['"9.99"', false],
+  ['"ÿ"', true],
+])("with the key %s, a value's error suggests --avro-json: %s", async (key, isSuggested) => {
+  const texts = ['{"type":"bytes","logicalType":"decimal","precision":10,"scale":2}'] as const;
+  const encoderOf = (part: "key" | "value"): Promise<SchemaEncoder> =>
+    SchemaEncoder.of({ schema: { ...schema, format: "Avro", texts }, part, message: null, isAvroJson: false });
+  const encoders = { key: await encoderOf("key"), value: await encoderOf("value") };
+  const encoding = new RecordEncoding({ encoders, decode: async () => ({ kind: "plain" }) }, () => {});
+  const error = isSuggested ? /add --avro-json$/ : /not "ÿ"$/;
+  const record = { key: Buffer.from(key), value: Buffer.from('"ÿ"'), headers: [], partition: null, timestampMs: null };
+  expect(() => encoding.ofTexts(record)).toThrow(error);
+  const bytes = Buffer.from(`{"key":${key},"value":"ÿ"}`);
+  await expect(encoding.ofJson({ bytes, fields: fieldsOf(bytes) }, { key: "utf8", value: "utf8" })).rejects.toThrow(
+    error,
+  );
+});

@@ -17,6 +17,8 @@ interface Line {
   readonly fields: LineFields;
 }
 
+const OTHER_PART = { key: "value", value: "key" } as const;
+
 const invalid = (message: string): TidemarkError => new TidemarkError("BAD_INPUT", message);
 
 /** With all digits of its numbers. The line is nested deeper than its key and value. */
@@ -67,7 +69,12 @@ export class RecordEncoding {
       // `consume` prints nothing for null. A tombstone deletes data, so it must be explicit.
       if (text.length === 0 && part === "value")
         throw invalid("the value is empty; a tombstone requires --format json");
-      record = withEncoded(record, part, text.length === 0 ? null : encoder.encodeText(text.toString()));
+      const otherSuitsAvroJson = (): boolean => {
+        const other = texts[OTHER_PART[part]];
+        return !other?.length || this.#suitsAvroJson(OTHER_PART[part], () => parseJsonText(other.toString()));
+      };
+      const bytes = text.length === 0 ? null : encoder.encodeText(text.toString(), { otherSuitsAvroJson });
+      record = withEncoded(record, part, bytes);
     }
     return record;
   }
@@ -81,10 +88,20 @@ export class RecordEncoding {
       rejectIfAmbiguous(line, record, part);
       const [json, { name }] = [exactJson(line, part), schemaFacts(line, part)];
       const encoder = this.#schemas.encoders[part]!;
-      const bytes = json === null ? null : encoder.encode(json, typeof name === "string" ? name : null);
+      const other = OTHER_PART[part];
+      const otherSuitsAvroJson = (): boolean =>
+        !parts.includes(other) ||
+        line.fields[other] === null ||
+        this.#suitsAvroJson(other, () => exactJson(line, other));
+      const defaultMessage = typeof name === "string" ? name : null;
+      const bytes = json === null ? null : encoder.encode(json, { defaultMessage, otherSuitsAvroJson });
       record = withEncoded(record, part, bytes);
     }
     return record;
+  }
+
+  #suitsAvroJson(part: RecordPart, readInput: () => JsonValue): boolean {
+    return this.#schemas.encoders[part]?.suitsAvroJson(readInput) ?? true;
   }
 
   /** False if the line has the part only as bytes, in text or base64. */

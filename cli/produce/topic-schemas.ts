@@ -113,7 +113,8 @@ export class TopicSchemas {
       // Without a subject, an apparent id may be the start of any binary data.
       if (kind === "no-subject" || kind === "unchecked" || this.#warned.has(`${part} ${kind}`)) continue;
       this.#warned.add(`${part} ${kind}`);
-      const advice = this.encoders[part] ? `remove ${part}Base64` : `add --${part}-schema latest`;
+      // A line that has neither field would be a tombstone.
+      const advice = this.encoders[part] ? `write it as ${part}, without ${part}Base64` : `add --${part}-schema latest`;
       warn(kind === "no-id" ? `${text}; to encode JSON, ${advice}` : text);
     }
   }

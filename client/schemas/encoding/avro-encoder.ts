@@ -12,10 +12,20 @@ import {
   type UnionType,
 } from "#schemas/avro/model.ts";
 import { parseAvro } from "#schemas/avro/parser.ts";
-import { isJsonObject } from "#schemas/json-text.ts";
+import { isJsonObject, JsonNumber } from "#schemas/json-text.ts";
 import { checkDepth, reject, VALUES_MAX } from "#schemas/limits.ts";
 import type { SchemaTexts } from "../compiled-schema.ts";
-import { bytesOf, integerOf, latin1BytesOf, readingProblemOf, stringOf } from "./avro-logical-types.ts";
+import { doubleJson, floatJson } from "../json-values.ts";
+import {
+  amountProblemOf,
+  bytesOf,
+  integerOf,
+  isDecimal,
+  isOnlyBytes,
+  latin1BytesOf,
+  readingProblemOf,
+  stringOf,
+} from "./avro-logical-types.ts";
 import { ByteWriter } from "./byte-writer.ts";
 import { type Encode, type JsonInput, Mismatch, type Warn } from "./json-input.ts";
 
@@ -29,6 +39,7 @@ class Output extends ByteWriter {
   ambiguity: string | null = null;
   /** The first value that other readers may not read. */
   warning: Parameters<Warn> | null = null;
+  hasQuotedDecimal = false;
 }
 
 interface Target {
@@ -39,6 +50,7 @@ interface Target {
    * that names a union's branch. A default is like it, but has the union's first matching branch.
    */
   readonly form: "decoded" | "avro" | "default";
+  readonly rejectsAmbiguousBytes: boolean;
 }
 
 /** One interpretation of a union's value. */
@@ -47,13 +59,18 @@ interface Candidate {
   readonly input: JsonInput;
 }
 
+interface Match extends Candidate {
+  readonly output: Output;
+}
+
 export function avroEncoder([text, ...references]: SchemaTexts): Encode {
   const { type } = parseAvro(text, references, "keep");
-  return (input, { isAvroJson, warn }) => {
-    // Confluent's serializers write a top-level `bytes` value without its length.
-    if (type.kind === "bytes") return isAvroJson ? latin1BytesOf(type, input) : bytesOf(type, input);
+  return (input, { isAvroJson, rejectsAmbiguousBytes = false, warn }) => {
     const output = new Output();
-    new Encoder().write(type, input, { output, depth: 0, form: isAvroJson ? "avro" : "decoded" });
+    const target: Target = { output, depth: 0, form: isAvroJson ? "avro" : "decoded", rejectsAmbiguousBytes };
+    // Confluent's serializers write a top-level `bytes` value without its length.
+    if (type.kind === "bytes") output.raw(readBytes(type, input, target));
+    else new Encoder().write(type, input, target);
     if (output.ambiguity !== null) reject(output.ambiguity);
     if (output.warning !== null) warn(...output.warning);
     return output.bytes;
@@ -103,13 +120,13 @@ class Encoder {
   }
 
   #union(type: UnionType, input: JsonInput, target: Target): void {
-    const matches: { name: string; output: Output }[] = [];
+    const all: Match[] = [];
     const mismatches: Mismatch[] = [];
     for (const candidate of candidatesOf(type, input, target)) {
       const output = new Output().zigzag(type.branches.indexOf(candidate.branch));
       try {
         this.write(candidate.branch, candidate.input, { ...target, output });
-        matches.push({ name: branchNameOf(candidate.branch), output });
+        all.push({ ...candidate, output });
       } catch (error) {
         if (!(error instanceof Mismatch)) throw error;
         mismatches.push(error);
@@ -117,15 +134,28 @@ class Encoder {
       }
       this.#charge(output.bytes.length / BYTES_PER_STEP);
     }
+    // A branch that takes a string as a string precedes one that takes it as a decimal.
+    const literal = all.filter(({ output }) => !output.hasQuotedDecimal);
+    const matches = literal.length > 0 ? literal : all;
     const first = matches[0] ?? rejectUnion(type, input, mismatches);
     if (matches.length > 1 && target.form !== "default") {
-      const forms = excerpt(matches.map(({ name }) => `{"@${name}": …}`).join(" or "));
+      const exact = matches.filter((match) => !isRounded(match));
+      const names = (exact.length > 0 ? exact : matches).map(({ branch }) => branchNameOf(branch));
+      const forms = excerpt(names.map((name) => `{"@${name}": …}`).join(" or "));
       target.output.ambiguity ??= `${excerpt(input.path)} matches several branches of its union; write ${forms}`;
     }
     target.output.ambiguity ??= first.output.ambiguity;
     target.output.warning ??= first.output.warning;
+    target.output.hasQuotedDecimal ||= first.output.hasQuotedDecimal;
     target.output.raw(first.output.bytes);
   }
+}
+
+/** Whether the record would show another number than the input. */
+function isRounded({ branch: { kind }, input }: Match): boolean {
+  if (!(input.json instanceof JsonNumber) || (kind !== "float" && kind !== "double")) return false;
+  const stored = kind === "float" ? floatJson(input.float(32)) : doubleJson(input.float(64));
+  return new JsonNumber(stored).normalized !== input.json.normalized;
 }
 
 function nested(target: Target): Target {
@@ -171,6 +201,20 @@ function rejectUnion(type: UnionType, input: JsonInput, mismatches: readonly Mis
 
 const writeSized = (output: Output, bytes: Buffer): Output => output.zigzag(bytes.length).raw(bytes);
 
+function readBytes(type: PrimitiveType | FixedType, input: JsonInput, target: Target): Buffer {
+  const { output, form } = target;
+  if (form === "decoded") {
+    output.hasQuotedDecimal ||= typeof input.json === "string" && isDecimal(type);
+    return bytesOf(type, input);
+  }
+  const text = input.string();
+  const problem = amountProblemOf(type, text);
+  if (problem !== null) output.warning ??= [input, problem];
+  if (form === "default") return Buffer.from(text, "latin1");
+  if (target.rejectsAmbiguousBytes && !isOnlyBytes(type, text)) input.fail("may not be meant as bytes");
+  return latin1BytesOf(type, input);
+}
+
 function writeScalar(type: PrimitiveType | EnumType | FixedType, input: JsonInput, target: Target): Output {
   const { output, form } = target;
   const checked = <T extends bigint | string | Buffer>(value: T): T => {
@@ -198,8 +242,7 @@ function writeScalar(type: PrimitiveType | EnumType | FixedType, input: JsonInpu
     }
     case "bytes":
     case "fixed": {
-      const read = form === "avro" ? latin1BytesOf : bytesOf;
-      const bytes = form === "default" ? Buffer.from(input.string(), "latin1") : read(type, input);
+      const bytes = readBytes(type, input, target);
       if (type.kind !== "fixed") return writeSized(output, bytes);
       if (bytes.length !== type.size) input.fail(`must have ${type.size} bytes, not ${bytes.length}`);
       return output.raw(checked(bytes));

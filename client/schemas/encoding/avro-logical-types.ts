@@ -1,12 +1,13 @@
 /* Converts the JSON of Avro's logical types to their underlying types. */
 import { isTidemarkError } from "#base/errors.ts";
 import type { FixedType, PrimitiveType } from "#schemas/avro/model.ts";
+import { unitOf } from "#schemas/avro/units.ts";
 import { RECORD_BYTES_MAX } from "#schemas/limits.ts";
 import { JsonNumber } from "#schemas/json-text.ts";
 import { bigDecimalJson, decimalScale } from "../avro/avro-scalars.ts";
 import { dateTimeText, decimalJson } from "../json-values.ts";
 import { ByteWriter } from "./byte-writer.ts";
-import { JsonInput, rescaled, ticksOf, twosComplement } from "./json-input.ts";
+import { anyBase64, JsonInput, rescaled, ticksOf, twosComplement } from "./json-input.ts";
 
 const SECONDS_PER_DAY = 86_400n;
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
@@ -121,6 +122,25 @@ export function latin1BytesOf(type: PrimitiveType | FixedType, input: JsonInput)
     }
   }
   return bytes;
+}
+
+/** Whether the JSON of the type is an amount. */
+export const isDecimal = ({ kind, properties }: PrimitiveType | FixedType): boolean =>
+  decimalScale(properties) !== null || (kind === "bytes" && properties.get("logicalType") === "big-decimal");
+
+/** For a string that has one character for each byte: why its author probably meant another value, or null. */
+export function amountProblemOf(type: PrimitiveType | FixedType, text: string): string | null {
+  if (!/^-?\d+[.,]\d+$/.test(text) || unitOf(type) === null) return null;
+  return "looks like an amount, but in Avro's JSON encoding its characters are the bytes of another amount";
+}
+
+/** Whether a string can only be meant as one character for each byte, and not as base64, an amount or a UUID. */
+export function isOnlyBytes(type: PrimitiveType | FixedType, text: string): boolean {
+  if (text === "") return true;
+  if (!type.properties.has("logicalType") && unitOf(type) === null)
+    return anyBase64(text.replace(/[\r\n]/g, "")) === null;
+  // A typed value, even a mistyped one, has no control character and is not only accented letters.
+  return /[^\s -~\x80-\xff]|^[\xc0-\xff]+$/.test(text);
 }
 
 function decimalBytes(type: PrimitiveType | FixedType, input: JsonInput, scale: number): Buffer {

@@ -6,6 +6,7 @@ import { dateTimeText } from "../json-values.ts";
 /** Arithmetic on digits takes more than linear time. The decoders have the same limit. */
 const DIGITS_MAX = 2400;
 const NON_FINITE: readonly JsonValue[] = ["NaN", "Infinity", "-Infinity"];
+const QUOTED_NUMBER = /^-?\d{1,400}(?:\.\d{1,400})?(?:e[+-]?\d{1,9})?$/i;
 const DATE_TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)?$/;
 
 /** A value does not have its schema's type. Unlike an exceeded limit, this only rules out one branch of a union. */
@@ -88,14 +89,28 @@ export class JsonInput {
     return truncated === value ? value : this.expected(`a ${bits}-bit ${sign} integer`);
   }
 
-  /** With the scale as written: 12.50 has the scale 2. */
+  /** With the scale as written: 12.50 has the scale 2. Many APIs quote amounts, so that no parser rounds them. */
   decimal(): Decimal {
-    if (!(this.json instanceof JsonNumber)) return this.expected("a number");
-    const [, whole, fraction = "", exponent = "0"] = /^(-?\d+)(?:\.(\d+))?(?:e(.+))?$/i.exec(this.json.source)!;
+    const { json } = unquoted(this);
+    if (!(json instanceof JsonNumber)) return this.expected("a number like 1234.50");
+    const [, whole, fraction = "", exponent = "0"] = /^(-?\d+)(?:\.(\d+))?(?:e(.+))?$/i.exec(json.source)!;
     const scale = fraction.length - Number(exponent);
     if (scale !== (scale | 0)) this.fail("has an exponent of more than 32 bits");
     return { unscaled: BigInt(`${whole}${fraction}`), scale };
   }
+}
+
+/** The number that a string spells; otherwise `input`. */
+export function unquoted(input: JsonInput): JsonInput {
+  const { json, path } = input;
+  return typeof json === "string" && QUOTED_NUMBER.test(json) ? new JsonInput(new JsonNumber(json), path) : input;
+}
+
+/** Decodes the standard or the URL-safe alphabet, with or without padding. Null for any other text. */
+export function anyBase64(text: string): Buffer | null {
+  const bytes = Buffer.from(text, "base64");
+  const [given, padded] = [text.replaceAll("-", "+").replaceAll("_", "/"), bytes.toString("base64")];
+  return given === padded || given === padded.replaceAll("=", "") ? bytes : null;
 }
 
 /** The unscaled value at another scale. Null if it would be rounded, or have too many digits. */
@@ -134,6 +149,8 @@ export interface EncodeOptions {
   readonly message: string | null;
   /** Avro input is in the JSON encoding of Avro's specification. */
   readonly isAvroJson: boolean;
+  /** With `isAvroJson`: rejects a string that its author may have meant as something else than its bytes. */
+  readonly rejectsAmbiguousBytes?: boolean;
   readonly warn: Warn;
 }
 

@@ -5,11 +5,10 @@ import { dateTimeText } from "../json-values.ts";
 import { NULL_VALUE, SCALAR_TYPES, type ScalarType } from "../protobuf/proto-scalars.ts";
 import type { Field, MessageType, ProtoTypes } from "../protobuf/proto-types.ts";
 import { ByteWriter } from "./byte-writer.ts";
-import { JsonInput, ticksOf, twosComplement, type Warn } from "./json-input.ts";
+import { anyBase64, JsonInput, ticksOf, twosComplement, unquoted, type Warn } from "./json-input.ts";
 
 const NANOS_PER_SECOND = 1_000_000_000n;
 const DURATION_SECONDS_MAX = 315_576_000_000;
-const QUOTED_NUMBER = /^-?\d{1,400}(?:\.\d{1,400})?(?:e[+-]?\d{1,9})?$/i;
 
 const OTLP_PACKAGE = "opentelemetry.proto.";
 const HEXADECIMAL_IDS = new Map([
@@ -22,18 +21,9 @@ export const DECIMAL = "confluent.type.Decimal";
 
 type Write = (writer: ByteWriter, input: JsonInput) => ByteWriter;
 
-/** Map keys are strings, and Protobuf's JSON mapping allows quotes around every number. */
-function unquoted(input: JsonInput): JsonInput {
-  const { json, path } = input;
-  return typeof json === "string" && QUOTED_NUMBER.test(json) ? new JsonInput(new JsonNumber(json), path) : input;
-}
-
 /** Protobuf's JSON mapping allows the standard and the URL-safe alphabet, with or without padding. */
 function bytesOf(input: JsonInput): Buffer {
-  const text = typeof input.json === "string" ? input.json : input.expected("a base64 string");
-  const bytes = Buffer.from(text, "base64");
-  const [given, padded] = [text.replaceAll("-", "+").replaceAll("_", "/"), bytes.toString("base64")];
-  return given === padded || given === padded.replaceAll("=", "") ? bytes : input.expected("a base64 string");
+  return (typeof input.json === "string" ? anyBase64(input.json) : null) ?? input.expected("a base64 string");
 }
 
 /**
@@ -50,6 +40,7 @@ export function withBase64Id(input: JsonInput, message: MessageType, field: Fiel
   return input;
 }
 
+/** Map keys are strings, and Protobuf's JSON mapping allows quotes around every number. */
 const integerWriters = (bits: number): Record<string, Write> => ({
   [`int${bits}`]: (writer, input) => writer.varint(unquoted(input).integer(bits)),
   [`uint${bits}`]: (writer, input) => writer.varint(unquoted(input).integer(bits, "unsigned")),

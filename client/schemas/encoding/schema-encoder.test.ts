@@ -61,6 +61,7 @@ describe("Avro", () => {
 
   test.each<[unknown, string, string]>([
     [["int", "long"], "1", 'write {"@int": …} or {"@long": …}'],
+    [["float", "long"], "16777217", 'write {"@long": …}'],
     [longOrMap, '{"long":1}', "value matches several branches"],
     [[record("A", ["int", "long"]), record("B", "int")], '{"a":1}', 'write {"@A": …} or {"@B": …}'],
     [["null", record("R", { type: "array", items: "int" })], '{"a":[1,1.5]}', "value.a[1] must be an integer, not 1.5"],
@@ -107,6 +108,53 @@ describe("Avro", () => {
     expect(() => hex("true")).toThrow(/not true$/);
   });
 
+  const amount = logical("bytes", "decimal", { precision: 20, scale: 2 });
+  const fields = (...types: unknown[]) => ({
+    type: "record",
+    name: "P",
+    fields: types.map((type, at) => ({ name: "abc"[at], type })),
+  });
+
+  test.each<[unknown, string, string]>([
+    [amount, '"9.99"', "9.99"],
+    [["null", amount], '"-123456789012345678"', "-123456789012345678.00"],
+    [["string", amount], '{"@bytes":"1234"}', "1234.00"],
+    [{ ...money, type: "fixed", name: "F", size: 4 }, '"9.9"', "9.90"],
+    [logical("bytes", "big-decimal"), '"9.990"', "9.990"],
+    [fields([amount, "string"], amount), '{"a":"9.99","b":"9.99"}', '{"a":"9.99","b":9.99}'],
+    [[record("A", ["null", amount]), record("B", "string")], '{"a":"9.99"}', '{"a":"9.99"}'],
+  ])("%j takes a quoted decimal as its amount, unless it accepts a string: %s", async (type, input, json) => {
+    expect(await (await avro(type)).decoded(input)).toMatchObject({ json });
+  });
+
+  test.each<[unknown, string]>([
+    ...["9,99", "9.999", "£9.99", "9.99\n", "N/A", " "].map((text): [unknown, string] => [
+      amount,
+      JSON.stringify(text),
+    ]),
+    [["null", amount], '{"bytes":"9,99"}'],
+    [fields(amount, "bytes"), '{"a":"9.99","b":"ÿ"}'],
+    [fields("bytes", "bytes"), '{"a":"abcd","b":"ÿ"}'],
+    ["bytes", '"aGVsbG8"'],
+    [logical("bytes", "decimal", { scale: 2 }), '"9.99"'],
+    [
+      { type: "bytes", "connect.name": "org.apache.kafka.connect.data.Decimal", "connect.parameters": { scale: "2" } },
+      '"9.99"',
+    ],
+    [logical("fixed", "uuid", { name: "U", size: 16 }), '"0011223344556677"'],
+    [logical("fixed", "duration", { name: "D", size: 12 }), '"P1Y2M3DT4H5M"'],
+    [longOrMap, '{"long":1}'],
+  ])("%j rejects %s without suggesting --avro-json, which would store another value", async (type, json) => {
+    const { hex } = await avro(type);
+    expect(() => hex(json)).toThrow(/^(?!.*--avro-json)/s);
+  });
+
+  test("bytes of a decimal that look like an amount get a warning", async () => {
+    const [given, omitted] = [await avroJson(amount), await avro(record("R", amount, { default: "0.00" }))];
+    expect([given.hex('"9.99"'), omitted.hex("{}")]).toEqual(["392e3939", "08302e3030"]);
+    expect([...given.warnings, ...omitted.warnings]).toEqual(Array(2).fill(expect.stringContaining("another amount")));
+  });
+
   test.each<[unknown, string, string]>([
     [["null", logical("int", "time-millis")], "86400000", "value is outside the day"],
     [logical("long", "timestamp-millis"), "1700000000000000", "outside the years 1 to 9999"],
@@ -135,6 +183,7 @@ describe("Protobuf", () => {
     [OTLP_SPAN, '{"spanId":"0123456789ABCDEF"}', "000a080123456789abcdef"],
     [OTLP_SPAN, '{"spanId":"ASNFZ4mrze8="}', "000a080123456789abcdef"],
     [proto3("confluent.type.Decimal a = 1;"), '{"a":{"value":"AQ==","scale":2}}', "000a050a01011802"],
+    [proto3("confluent.type.Decimal a = 1;"), '{"a":"0.01"}', "000a070a010110011802"],
     ["package p; message M { extensions 5; } extend M { optional int32 e = 5; }", '{"[p.e]":0}', "002800"],
   ])("%s has the bytes of other serializers", async (text, json, hex) => {
     expect((await codec("Protobuf", [text])).hex(json)).toBe(hex);

@@ -8,7 +8,7 @@ import type { SchemaFormat } from "../decoding.ts";
 import type { SelectedSchema } from "../schema-selection.ts";
 import type { RecordPart } from "../wire-format.ts";
 import { ByteWriter } from "./byte-writer.ts";
-import { type Encode, JsonInput, type Warn } from "./json-input.ts";
+import { type Encode, JsonInput, Mismatch, type Warn } from "./json-input.ts";
 
 type Compile = (texts: SchemaTexts, names: readonly string[]) => Encode;
 
@@ -27,6 +27,13 @@ export interface EncoderOptions {
   readonly isAvroJson?: boolean;
   /** Called once for each kind of warning. */
   readonly warn?: (message: string) => void;
+}
+
+export interface RecordContext {
+  /** Applies if the options name no Protobuf message. */
+  readonly defaultMessage?: string | null;
+  /** Whether `--avro-json`, which applies to the key and the value, suits the record's other part. */
+  readonly otherSuitsAvroJson?: () => boolean;
 }
 
 /** Encodes the JSON of `SchemaDecoder` in Confluent's wire format. Errors are BAD_INPUT, and name the field. */
@@ -55,8 +62,7 @@ export class SchemaEncoder {
     });
   }
 
-  /** @param defaultMessage  Applies if the options name no Protobuf message. */
-  encode(json: JsonValue, defaultMessage: string | null = null): Buffer {
+  encode(json: JsonValue, { defaultMessage = null, otherSuitsAvroJson = () => true }: RecordContext = {}): Buffer {
     const { part, message, isAvroJson = false } = this.#options;
     const input = new JsonInput(json, part);
     return this.#explained(() => {
@@ -64,7 +70,9 @@ export class SchemaEncoder {
         const payload = this.#encode(input, { message: message ?? defaultMessage, isAvroJson, warn: this.#warnOnce });
         return new ByteWriter().raw(this.#prefix).raw(payload).bytes;
       } catch (error) {
-        if (!isTidemarkError(error) || !this.#needsAvroJson(input)) throw error;
+        const isOptionUnset = this.#options.schema.format === "Avro" && this.#options.isAvroJson === false;
+        if (!(error instanceof Mismatch && isOptionUnset && this.suitsAvroJson(() => json) && otherSuitsAvroJson()))
+          throw error;
         return reject(`${error.message}; if the input is in Avro's JSON encoding, add --avro-json`);
       }
     });
@@ -75,11 +83,13 @@ export class SchemaEncoder {
     this.#warned.add(problem);
   };
 
-  #needsAvroJson(input: JsonInput): boolean {
-    const { schema, isAvroJson } = this.#options;
-    if (schema.format !== "Avro" || isAvroJson !== false) return false;
+  /** Whether `--avro-json` accepts the input, and stores no other value than its author can have meant. */
+  suitsAvroJson(readInput: () => JsonValue): boolean {
+    const { schema, part } = this.#options;
+    if (schema.format !== "Avro") return true;
     try {
-      this.#encode(input, { message: null, isAvroJson: true, warn: () => {} });
+      const input = new JsonInput(readInput(), part);
+      this.#encode(input, { message: null, isAvroJson: true, rejectsAmbiguousBytes: true, warn: () => {} });
       return true;
     } catch (error) {
       if (!isTidemarkError(error)) throw error;
@@ -87,12 +97,12 @@ export class SchemaEncoder {
     }
   }
 
-  encodeText(text: string): Buffer {
+  encodeText(text: string, context: RecordContext = {}): Buffer {
     const json = this.#explained(() => {
       if (text.length > RECORD_BYTES_MAX) reject(`it is larger than ${RECORD_BYTES_MAX / MEBIBYTE} MiB`);
       return parseJsonText(text);
     });
-    return this.encode(json);
+    return this.encode(json, context);
   }
 
   #explained<T>(work: () => T): T {
