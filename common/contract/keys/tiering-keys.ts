@@ -26,7 +26,8 @@ export const tieringTopicKeys: ConfigKeyDrafts = {
     synonyms: ["log.remote.copy.lag.bytes"],
     doc:
       "Delays the upload of a tiered topic's records until this many newer bytes exist, or until " +
-      "remote.copy.lag.ms has passed. 0: no delay. -1: local.retention.bytes. Backup overrides it.",
+      "remote.copy.lag.ms has passed. 0: no delay. -1: local.retention.bytes. " +
+      "Backup and max.compaction.lag.ms override it.",
   },
   "remote.copy.lag.ms": {
     type: "long",
@@ -35,7 +36,7 @@ export const tieringTopicKeys: ConfigKeyDrafts = {
     synonyms: ["log.remote.copy.lag.ms"],
     doc:
       "Delays the upload of a tiered topic's records by this time, or until remote.copy.lag.bytes is reached. " +
-      "0: no delay. -1: local.retention.ms. Backup overrides it.",
+      "0: no delay. -1: local.retention.ms. Backup and max.compaction.lag.ms override it.",
   },
   "remote.log.copy.disable": {
     type: "boolean",

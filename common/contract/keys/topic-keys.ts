@@ -114,7 +114,9 @@ export const topicKeys: ConfigKeyDrafts = {
     defaultValue: LONG_MAX,
     least: 1,
     synonyms: ["log.cleaner.max.compaction.lag.ms"],
-    doc: "Maximum time until a record in a closed segment is compacted, regardless of the dirty ratio.",
+    doc:
+      "Maximum time until a record is compacted, regardless of the dirty ratio and segment.ms. " +
+      "Each compaction may rewrite the whole partition.",
   },
   "max.decompressed.message.bytes": {
     type: "int",
@@ -136,14 +138,18 @@ export const topicKeys: ConfigKeyDrafts = {
     defaultValue: String(TIMESTAMP_AFTER_MAX_MS),
     least: 0,
     synonyms: ["log.message.timestamp.after.max.ms"],
-    doc: "How far ahead of the broker's clock a record's timestamp may be (CreateTime only).",
+    doc:
+      "How far ahead of the broker's clock a record's timestamp may be (CreateTime only). " +
+      "Setting it below the default makes brokers decompress every batch.",
   },
   "message.timestamp.before.max.ms": {
     type: "long",
     defaultValue: LONG_MAX,
     least: 0,
     synonyms: ["log.message.timestamp.before.max.ms"],
-    doc: "How far behind the broker's clock a record's timestamp may be (CreateTime only).",
+    doc:
+      "How far behind the broker's clock a record's timestamp may be (CreateTime only). " +
+      "Setting it makes brokers decompress every batch.",
   },
   "message.timestamp.type": {
     type: "string",
