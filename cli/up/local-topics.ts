@@ -5,6 +5,7 @@ import { isCoordinatorTopic, isReservedTopic, reservedTopicProblem } from "#cont
 import { problemOf } from "../../operator/reconcilers/admin-outcome.ts";
 import { type Topic, topicNameOf } from "../../operator/resources/topic.ts";
 import {
+  configChangesText,
   type ExistingTopic,
   shrinkProblem,
   type TopicUpdate,
@@ -136,7 +137,7 @@ export class LocalTopics {
       await this.#send(name, update.request);
       if (update.key === "replicate") this.#unfinished.set(update.request, null);
     }
-    const summary = updates.length === 0 ? "unchanged" : updates.map(summaryOf).join(", ");
+    const summary = updates.length === 0 ? "unchanged" : updates.map((one) => summaryOf(one, existing)).join(", ");
     const warning = sourceWarning(topic.spec, existing.row);
     return warning === null ? summary : `${summary}; warning: ${warning}`;
   }
@@ -154,8 +155,8 @@ function expectAccepted(name: string, response: AdminResponse): void {
   if (problem !== null) throw new TidemarkError("REFUSED", `topic ${name}: ${problem}`);
 }
 
-function summaryOf({ key, request }: TopicUpdate): string {
+function summaryOf({ key, request }: TopicUpdate, { row }: ExistingTopic): string {
   if (key === "grow") return `now ${request.topics[0]?.totalCount} partitions`;
-  if (key === "configure") return `set ${request.resources[0]?.changes.map((change) => change.key).join(", ")}`;
+  if (key === "configure") return configChangesText(request, row.config);
   return `changing the replication factor to ${request.replicationFactor}`;
 }

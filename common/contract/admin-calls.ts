@@ -90,7 +90,12 @@ export type AdminRequest =
   /** Sets the Topic resource that manages a topic. Null: there is none any more. */
   | {
       readonly kind: "ownTopics";
-      readonly topics: readonly { readonly topicId: TopicId; readonly owner: TopicOwner | null }[];
+      readonly topics: readonly {
+        readonly topicId: TopicId;
+        readonly owner: TopicOwner | null;
+        /** The keys in which the topic matches its Topic. They no longer count as kept from an earlier owner. */
+        readonly managedKeys?: readonly string[];
+      }[];
     }
   | {
       readonly kind: "alterReassignments";

@@ -10,7 +10,7 @@ export interface ResourceOwner {
    * lineage, or without one, the resource's absence deletes nothing. Absent after a recovery, and in metadata of 0.1.0.
    */
   readonly lineage?: string;
-  /** A Topic omits settings that were copied from a source. An operator of 0.3.0 would reset them. */
+  /** A Topic omits settings of `copiedConfig`. An operator of 0.3.0 would reset them. */
   readonly omitsCopiedKeys?: true;
   /**
    * The Topic was deleted, and its topic waits for the Cluster's deletion delay. `deletionPolicy` is Retain meanwhile,
@@ -28,6 +28,10 @@ export interface PendingDeletion {
 
 /** A prune can delete thousands of Topics, and the size of a status is limited. */
 export const LISTED_DELETIONS_MAX = 50;
+
+/** False after a restore too, in which a resource can keep its uid. */
+export const isSameResource = (a: ResourceOwner | undefined, b: ResourceOwner | null): boolean =>
+  a?.uid === b?.uid && a?.lineage === b?.lineage;
 
 export const isSameOwner = (a: ResourceOwner | undefined, b: ResourceOwner | undefined): boolean =>
   a?.uid === b?.uid &&

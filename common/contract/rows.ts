@@ -136,7 +136,10 @@ export interface TopicRow {
   readonly cappedReplication?: CappedReplication;
   /** Absent: the topic is writable. */
   readonly mirror?: TopicMirror;
-  /** The source's settings, also after the promotion. `config` has them too, unless they were changed locally. */
+  /**
+   * Settings that a Topic does not reset by omitting them: those of a mirror's source, also after the promotion, and
+   * those of kept-config.ts. `config` has them too, unless they were changed since.
+   */
   readonly copiedConfig?: Readonly<Record<string, string>>;
   /** Of a promoted topic, by partition. A log that ends earlier lacks its closing markers, and is closed again. */
   readonly closedLogs?: readonly ClosedLog[];

@@ -136,7 +136,9 @@ const adminRequests: ChecksByTag<AdminRequest, "kind"> = {
   setRacks: object({ racks: list(object({ broker: whole(0), rack: nullable(text), node: optional(text) })) }),
   skipDamaged: object({ ...namedPartition, validateOnly: flag, declaredLost: optional(brokerIds) }),
   skipStoreCheck: object({ topic: text, partition: nullable(int32), validateOnly: flag }),
-  ownTopics: object({ topics: list(object({ topicId, owner: nullable(topicOwner) })) }),
+  ownTopics: object({
+    topics: list(object({ topicId, owner: nullable(topicOwner), managedKeys: optional(list(text)) })),
+  }),
   alterUsers: object({
     changes: list(object({ user: text, mechanism: oneOf(...scramMechanismNames), verifier: nullable(verifier) })),
   }),

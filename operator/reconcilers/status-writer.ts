@@ -25,6 +25,7 @@ const PASSING_FIELDS = [
   "reassigningPartitions",
   "bytesLeft",
   "advice",
+  "keptConfig",
   "takesOverFrom",
   "binding",
   "otherAcls",

@@ -1,6 +1,8 @@
 // The requests that make a topic match its Topic. The operator and `tidemark up` both send them.
 import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
 import type { AdminRequest, ConfigChange } from "#contract/admin-calls.ts";
+import { hasSource } from "#contract/kept-config.ts";
+import { isProtectingKey, PROTECTING_KEYS, retainsLess } from "#contract/record-deletion-risk.ts";
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
 import { configTexts } from "../resources/kafka-config.ts";
 import type { TopicSpec } from "../resources/topic.ts";
@@ -78,14 +80,14 @@ export function shrinkProblem({ partitions = Infinity }: TopicSpec, { partitionC
 }
 
 /** Where `spec` differs from a topic's source in a way that its author may not expect; null if it does not. */
-export function sourceWarning(spec: TopicSpec, { copiedConfig = {}, mirror, partitionCount }: TopicRow): string | null {
+export function sourceWarning(spec: TopicSpec, row: TopicRow): string | null {
+  if (!hasSource(row)) return null;
+  const { copiedConfig = {}, mirror, partitionCount } = row;
   const { config } = validConfig(spec);
-  const limitOf = (text: string): number => (Number(text) < 0 ? Infinity : Number(text));
-  const keepsLess = (key: string, own: string, copied: string): boolean =>
-    key === "cleanup.policy" ? own.split(",").some((one) => !copied.includes(one)) : limitOf(own) < limitOf(copied);
-  const warnings = ["retention.ms", "retention.bytes", "cleanup.policy"].flatMap((key) => {
+  const change = { before: copiedConfig, after: config };
+  const warnings = (["retention.ms", "retention.bytes", "cleanup.policy"] as const).flatMap((key) => {
     const [own, copied] = [config[key], copiedConfig[key]];
-    if (own === undefined || copied === undefined || !keepsLess(key, own, copied)) return [];
+    if (own === undefined || copied === undefined || !retainsLess(key, change)) return [];
     return [`${key}=${own} deletes records that the source keeps; set it to ${copied} in spec.config to keep them.`];
   });
   if (mirror !== undefined && (spec.partitions ?? 0) > partitionCount) {
@@ -106,14 +108,36 @@ const isOmitted = ({ config = {}, unmanagedConfig = [] }: TopicSpec, key: string
 export const omitsCopiedKeys = (spec: TopicSpec, { copiedConfig = {} }: TopicRow): boolean =>
   Object.keys(copiedConfig).some((key) => isOmitted(spec, key));
 
-/**
- * The default of a key that was copied from a source could delete the copied records. While the topic is mirrored, a
- * reset restores the source's value. Afterwards the key is left to clients.
- */
-function omittedKeys(spec: TopicSpec, { config, copiedConfig = {}, mirror }: TopicRow): ConfigChange[] {
-  const isKept = (key: string): boolean =>
-    Object.hasOwn(copiedConfig, key) && (mirror === undefined || config[key] === copiedConfig[key]);
-  return Object.keys(config)
-    .filter((key) => isOmitted(spec, key) && !isKept(key))
-    .map((key) => ({ key, operation: "delete", value: null }));
+/** The protecting keys in which the topic matches `spec`, also by lacking them. */
+export function managedKeys(spec: TopicSpec, row: TopicRow): string[] {
+  const { config } = validConfig(spec);
+  return PROTECTING_KEYS.filter((key) => row.config[key] === config[key]);
 }
+
+/**
+ * The default of a key in `copiedConfig` could delete records, so the key is left to clients. While the topic is
+ * mirrored, a reset restores the source's value instead, and is skipped only if that value retains less.
+ */
+function isKept({ config, copiedConfig = {}, mirror }: TopicRow, key: string): boolean {
+  if (!Object.hasOwn(copiedConfig, key)) return false;
+  if (mirror === undefined || config[key] === copiedConfig[key]) return true;
+  return isProtectingKey(key) && retainsLess(key, { before: config, after: copiedConfig });
+}
+
+/** The topic's settings that `spec` omits, and that the operator does not reset. */
+export const keptConfig = (spec: TopicSpec, row: TopicRow): Record<string, string> =>
+  Object.fromEntries(Object.entries(row.config).filter(([key]) => isOmitted(spec, key) && isKept(row, key)));
+
+const omittedKeys = (spec: TopicSpec, row: TopicRow): ConfigChange[] =>
+  Object.keys(row.config)
+    .filter((key) => isOmitted(spec, key) && !isKept(row, key))
+    .map((key) => ({ key, operation: "delete", value: null }));
+
+/** For example, "set retention.ms=5 (was -1), reset segment.ms (was 9)". */
+export const configChangesText = ({ resources }: Request<"alterConfigs">, before: TopicRow["config"]): string =>
+  resources
+    .flatMap(({ changes }) => changes)
+    .map(
+      ({ key, value }) => `${value === null ? `reset ${key}` : `set ${key}=${value}`} (was ${before[key] ?? "unset"})`,
+    )
+    .join(", ");

@@ -23,7 +23,7 @@ function isAllowedConfig(key: string, value: unknown): boolean {
 function entryRuleOf(field: string): ((key: string, value: unknown) => boolean) | null {
   if (/annotations$/i.test(field)) return isAllowedAnnotation;
   if (/labels$/i.test(field) || field === "nodeSelector") return isAllowedLabel;
-  return field === "config" || field === "copiedConfig" ? isAllowedConfig : null;
+  return ["config", "copiedConfig", "keptConfig"].includes(field) ? isAllowedConfig : null;
 }
 
 const mapValues = (object: object, change: (value: unknown, key: string) => unknown): Record<string, unknown> =>

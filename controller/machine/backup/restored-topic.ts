@@ -1,6 +1,7 @@
 import type { BackedUpTopic } from "#contract/backup-metadata.ts";
 import type { TopicRestore } from "#contract/backup.ts";
 import { isInternalTopic, OFFSETS_TOPIC } from "#contract/internal-topics.ts";
+import { withKeptConfig } from "#contract/kept-config.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { newPartition, roomProblem } from "../new-partitions.ts";
@@ -8,7 +9,7 @@ import { RESTORE_EPOCHS_AHEAD } from "../next-row/epochs.ts";
 import { PartitionMemory } from "../partition-memory.ts";
 import { restorableReplicas } from "./capped-replication.ts";
 import { place } from "../placement.ts";
-import type { State } from "../state.ts";
+import { type State, topicLayers } from "../state.ts";
 import { withRestoredTiering } from "../tiering/generations.ts";
 import { storeOffer } from "../tiering/store-location.ts";
 
@@ -77,5 +78,6 @@ function topicRowOf(state: State, { topic, from, hasHistory }: TopicToRestore, r
     isRetentionPaused: true,
     ...(capped.reached < capped.wanted && { cappedReplication: capped }),
   };
-  return servesHistory ? withRestoredTiering(state, row, location ?? "") : row;
+  const kept = isInternalTopic(name) ? row : withKeptConfig(row, [topicLayers(state)]);
+  return servesHistory ? withRestoredTiering(state, kept, location ?? "") : kept;
 }

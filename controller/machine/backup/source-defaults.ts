@@ -63,7 +63,7 @@ function warning(says: string, config: ConfigMap): string[] {
 
 /**
  * The cluster-wide dynamic configs that give topics the source's defaults, where the new cluster sets none. Topic
- * configs would not do, because a Topic resource resets those that it does not list.
+ * configs would not do, because a Topic resource resets most of those that it does not list.
  */
 export function inheritedDefaults(state: State, source: Source): { config: ConfigMap; warnings: string[] } {
   const own = topicLayers(state);
@@ -109,7 +109,7 @@ export function withSourceRetention(
     topics: topics.map((one) => (isInternalTopic(one.name) ? one : { ...one, config: { ...kept, ...one.config } })),
     warnings: [
       ...(source.staticConfig === undefined ? [UNKNOWN_DEFAULTS] : []),
-      ...warning("the restore point's defaults are kept as topic configs, which a Topic resource must list too", kept),
+      ...warning("the restore point's defaults are kept as topic configs", kept),
       ...warning("this cluster's defaults replace those of the restore point, which were", replaced),
     ],
   };

@@ -1,13 +1,16 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { AdminResponse } from "#contract/admin-calls.ts";
-import { isSameOwner } from "#contract/resource-owner.ts";
+import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
+import type { BrokerConfigLayers } from "#contract/config-values.ts";
+import { withKeptConfig, withoutKeptKeys } from "#contract/kept-config.ts";
+import { isSameOwner, isSameResource } from "#contract/resource-owner.ts";
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
 import { applyAll, draftOf } from "../apply.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import type { State } from "../state.ts";
+import { type State, topicLayers } from "../state.ts";
 
+type Asked = Extract<AdminRequest, { kind: "ownTopics" }>["topics"][number];
 type Answered = Extract<AdminResponse, { kind: "ownTopics" }>["topics"][number];
 
 /**
@@ -20,7 +23,10 @@ export function decideTopicsOwnRequested(
 ): Decision {
   const draft = draftOf(state);
   const changes: Change[] = [];
-  const topics = event.request.topics.map(({ topicId, owner }): Answered => {
+  const layers = topicLayers(state);
+  const defaults = [layers, ...state.brokerConfigs.values().map((broker) => ({ ...layers, broker }))];
+  const topics = event.request.topics.map((asked): Answered => {
+    const { topicId } = asked;
     const topic = draft.topics.get(topicId);
     if (topic === undefined) {
       return {
@@ -29,8 +35,9 @@ export function decideTopicsOwnRequested(
         errorMessage: "This server does not host this topic ID.",
       };
     }
-    if (!isSameOwner(topic.owner, owner ?? undefined)) {
-      const change: Change = { kind: "topic", row: withOwner(topic, owner) };
+    const row = withOwnership(topic, asked, defaults);
+    if (row !== topic) {
+      const change: Change = { kind: "topic", row };
       applyAll(draft, [change]);
       changes.push(change);
     }
@@ -39,8 +46,23 @@ export function decideTopicsOwnRequested(
   return decided(changes, { kind: "admin", response: { kind: "ownTopics", topics } });
 }
 
+/**
+ * The settings that protect records are kept in the commit that changes the owner. That includes the loss of an owner,
+ * because the next one may be stored by a version that keeps nothing itself.
+ * @returns the same row if nothing changes.
+ */
+export function withOwnership(
+  topic: TopicRow,
+  { owner, managedKeys = [] }: Asked,
+  defaults: readonly BrokerConfigLayers[],
+): TopicRow {
+  if (isSameOwner(topic.owner, owner ?? undefined)) return withoutKeptKeys(topic, managedKeys);
+  const kept = isSameResource(topic.owner, owner) && !owner?.pendingDeletion ? topic : withKeptConfig(topic, defaults);
+  return withOwner(withoutKeptKeys(kept, managedKeys), owner);
+}
+
 /** The namespace that created a topic has no claim to it once another one has owned it. */
-export function withOwner(topic: TopicRow, owner: TopicOwner | null): TopicRow {
+function withOwner(topic: TopicRow, owner: TopicOwner | null): TopicRow {
   const { owner: _, ...unowned } = topic;
   if (owner === null) return unowned;
   const { madeIn, ...adopted } = unowned;

@@ -10,6 +10,7 @@ import {
   topicId,
 } from "#base/ids.ts";
 import { changeConfig } from "#contract/change-config.ts";
+import { NO_BROKER_CONFIG } from "#contract/config-values.ts";
 import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { BrokerStatus, ControllerCondition, ControllerStatus } from "#contract/controller-status.ts";
 import { changeOfUser, removalOfUser } from "#contract/managed-user.ts";
@@ -20,7 +21,7 @@ import { NO_QUOTAS, type Quotas, withQuotaRows } from "#contract/quotas.ts";
 import type { MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import { NO_SECURITY, type Security, type SecurityRows, withSecurityRows } from "#contract/security.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
-import { withOwner } from "../../../controller/machine/decide/topics-own-requested.ts";
+import { withOwnership } from "../../../controller/machine/decide/topics-own-requested.ts";
 import type { ControllerView } from "../../../controller/view.ts";
 import type { AutomaticDemotion } from "#contract/demotion.ts";
 import { PendingUpdate } from "../../inspection/pending-update.ts";
@@ -279,10 +280,10 @@ export class FakeControl implements ClusterControl {
       case "deleteTopics":
         return this.#delete(request);
       case "ownTopics": {
-        const owners = new Map(request.topics.map((one) => [one.topicId, one.owner]));
+        const owners = new Map(request.topics.map((one) => [one.topicId, one]));
         const owned = topics.map((row): TopicRow => {
-          const owner = owners.get(row.topicId);
-          return owner === undefined ? row : withOwner(row, owner);
+          const asked = owners.get(row.topicId);
+          return asked === undefined ? row : withOwnership(row, asked, [NO_BROKER_CONFIG]);
         });
         this.set({ topics: owned });
         return { kind: "ownTopics", topics: request.topics.map((one) => ({ topicId: one.topicId, ...fine })) };

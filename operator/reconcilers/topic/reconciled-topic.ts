@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { type ObjectName, objectKey, objectNameOf } from "../../ports/kubernetes.ts";
+import { objectKey, objectNameOf } from "../../ports/kubernetes.ts";
 import { type ClusterResource, isPaused, type TopicResource } from "../../specs/custom-resources.ts";
 import { problemOf } from "../admin-outcome.ts";
 import type { Caches } from "../caches.ts";
@@ -16,14 +16,8 @@ import { limitsOf } from "../tenant-limits.ts";
 import { timestamp } from "../../resources/timestamp.ts";
 import { RETRY, type Reconciled } from "../work-queue.ts";
 import { topicStatus } from "./topic-conditions.ts";
-import {
-  planTopic,
-  type TopicAsk,
-  type TopicObserved,
-  type TopicPlan,
-  type TopicRequest,
-  topicNameOf,
-} from "./topic-plan.ts";
+import { requestEvent, statusEvents } from "./topic-events.ts";
+import { planTopic, type TopicObserved, type TopicPlan, type TopicRequest, topicNameOf } from "./topic-plan.ts";
 import { areSuccessorsListed } from "./topic-successors.ts";
 
 /** No commit tells how many bytes a reassignment has left. */
@@ -90,7 +84,7 @@ export class ReconciledTopic {
     if (isDeleting && !areSuccessorsListed(this.#links.caches.topics, { ...succession, cluster })) return null;
     if (changesOwner && !(await isLive(this.#ports.kubernetes, topic))) return null;
     if (isDeleting && !(await acceptsDeletions(this.#ports.kubernetes, cluster))) return null;
-    const refusals = await this.#ask(requests, topic, clusterNameOf(topic));
+    const refusals = await this.#ask(requests, before);
     // The status tells of what was just done, which spares the API server a second write.
     return { ...(await this.#observe(topic, cluster)), refusals };
   }
@@ -114,9 +108,9 @@ export class ReconciledTopic {
   /** @returns what the controller refused, by what was asked. */
   async #ask(
     requests: readonly TopicRequest[],
-    topic: TopicResource,
-    cluster: ObjectName,
+    { topic, status }: TopicObserved,
   ): Promise<ReadonlyMap<string, string>> {
+    const cluster = clusterNameOf(topic);
     const { controls, kubernetes, logger } = this.#ports;
     const control = controls.get(cluster);
     const refusals = new Map<string, string>();
@@ -136,7 +130,8 @@ export class ReconciledTopic {
       // Moves are asked for at every look until they are done; the condition Reassigning tells of them.
       if (one.kind === "move") continue;
       logger.info("topic updated", where);
-      if (one.key !== "bind") kubernetes.event(topic, { type: "Normal", ...EVENTS[one.key] });
+      const event = requestEvent(one, status?.row ?? null);
+      if (event !== null) kubernetes.event(topic, event);
     }
     return refusals;
   }
@@ -149,18 +144,7 @@ export class ReconciledTopic {
     const { controls } = this.#ports;
     const isStarting = isTakingOver(topic, { cluster, isDecided: decided !== null, controls, writer: this.#status });
     if (!hasStatusChanged(topic, status) || isStarting) return true;
-    const { warning: message } = status;
-    if (typeof message === "string" && message !== topic.status?.["warning"]) {
-      this.#ports.kubernetes.event(topic, { type: "Warning", reason: "DiffersFromSource", message });
-    }
+    for (const event of statusEvents(topic, status)) this.#ports.kubernetes.event(topic, event);
     return (await this.#status.write(topic, status)) !== "failed";
   }
 }
-
-const EVENTS: Readonly<Record<Exclude<TopicAsk, "bind">, { reason: string; message: string }>> = {
-  create: { reason: "TopicCreated", message: "The topic was created." },
-  own: { reason: "TopicAdopted", message: "The existing topic was adopted by this Topic." },
-  grow: { reason: "PartitionsAdded", message: "Partitions were added." },
-  configure: { reason: "Configured", message: "The topic's configuration was updated." },
-  delete: { reason: "TopicDeleted", message: "The topic of an earlier Topic of this name was deleted." },
-};

@@ -7,7 +7,7 @@ import { listNames } from "../../ports/cluster-overview.ts";
 import type { TopicConditionType } from "../../resources/conditions.ts";
 import { configTexts } from "../../resources/kafka-config.ts";
 import { isPaused } from "../../specs/custom-resources.ts";
-import { shrinkProblem, sourceWarning } from "../../specs/topic-requests.ts";
+import { keptConfig, shrinkProblem, sourceWarning } from "../../specs/topic-requests.ts";
 import { awaitedStoreOf } from "../awaited-store.ts";
 import { offlineConditionOf } from "../offline-condition.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
@@ -73,6 +73,11 @@ function mirrorStatusOf({ topic }: TopicObserved, row: TopicRow): { mirror?: str
   const state = mirror === undefined ? closedLogs && "promoted" : shownFailure(mirror) ? "failed" : mirror.state;
   const warning = sourceWarning(topic.spec, row);
   return { ...(state !== undefined && { mirror: state }), ...(warning !== null && { warning }) };
+}
+
+function keptConfigOf({ topic }: TopicObserved, row: TopicRow): { keptConfig?: Record<string, string> } {
+  const kept = keptConfig(topic.spec, row);
+  return Object.keys(kept).length === 0 ? {} : { keptConfig: kept };
 }
 
 /** Brokers that the Cluster asks for have yet to register, and with them the replication factor can be met. */
@@ -195,6 +200,7 @@ export function topicStatus(observed: TopicObserved, plan: TopicPlan, now: strin
           ...(bytes === null ? {} : { bytesLeft: bytes }),
           ...adviceOf(observed, plan),
           ...mirrorStatusOf(observed, row),
+          ...keptConfigOf(observed, row),
         };
   return {
     observedGeneration: generation,
@@ -232,6 +238,7 @@ function keptCounts({ topic, status }: TopicObserved): Record<string, unknown> {
     "offlinePartitions",
     "mirror",
     "warning",
+    "keptConfig",
   ];
   return Object.fromEntries(
     names.flatMap((name) => (topic.status?.[name] === undefined ? [] : [[name, topic.status[name]]])),

@@ -1,7 +1,8 @@
 import { assert } from "#base/assert.ts";
 import type { AdminRequest } from "#contract/admin-calls.ts";
 import { isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
-import { isSameOwner } from "#contract/resource-owner.ts";
+import { withoutKeptKeys } from "#contract/kept-config.ts";
+import { isSameOwner, isSameResource } from "#contract/resource-owner.ts";
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
 import {
   countingNamespaceOf,
@@ -10,12 +11,18 @@ import {
   type TopicOverview,
 } from "../../ports/cluster-overview.ts";
 import type { ClusterResource, TopicResource } from "../../specs/custom-resources.ts";
-import { omitsCopiedKeys, topicCreation, topicUpdates, validConfig } from "../../specs/topic-requests.ts";
+import {
+  managedKeys,
+  omitsCopiedKeys,
+  topicCreation,
+  type TopicUpdate,
+  topicUpdates,
+  validConfig,
+} from "../../specs/topic-requests.ts";
 import { awaitsRacks } from "../cluster/plans/rack-plan.ts";
 import { awaitsNodes } from "../cluster/plans/spread-plan.ts";
 import { AWAITS_RESTORE, type ConflictAdvice, type ReferenceBlocker, referenceBlocker } from "../cluster-reference.ts";
 import { holderOf, isBound, ownerOf } from "../ownership.ts";
-import type { MoveRequest } from "../reassignment-requests.ts";
 import { deletionDelayMsOf } from "./deletion-delay.ts";
 import { type PartitionBudget, partitionExcess } from "./partition-limit.ts";
 import { type ClaimBlocker, claimBlocker } from "./topic-claim.ts";
@@ -34,12 +41,12 @@ export interface TopicObserved {
   readonly refusals: ReadonlyMap<string, string>;
 }
 
-/** Kinds of requests. `own` adopts a topic; `bind` updates the policy or lineage of its present owner. */
-export type TopicAsk = "create" | "own" | "bind" | "grow" | "configure" | "delete";
+/** Kinds of requests. `own` adopts a topic; `bind` updates what is stored about its present owner. */
+type TopicAsk = "create" | "own" | "bind" | "delete";
 
 export type TopicRequest =
   | { readonly kind: "ask"; readonly key: TopicAsk; readonly request: AdminRequest }
-  | { readonly kind: "move"; readonly key: "replicate"; readonly request: MoveRequest };
+  | TopicUpdate;
 
 /** Why a Topic cannot be reconciled. */
 export type BlockerReason =
@@ -166,13 +173,15 @@ function upkeep(
 ): TopicRequest[] {
   const { row, partitions } = present;
   const owner: TopicOwner = { ...present.owner, ...(omitsCopiedKeys(topic.spec, row) && { omitsCopiedKeys: true }) };
-  const { topicId } = row;
+  const ownership = { topicId: row.topicId, owner, managedKeys: managedKeys(topic.spec, row) };
   const requests: TopicRequest[] = [];
-  if (!isSameOwner(row.owner, owner)) {
+  if (!isSameOwner(row.owner, owner) || withoutKeptKeys(row, ownership.managedKeys) !== row) {
     const key = row.owner?.uid === owner.uid ? "bind" : "own";
-    requests.push({ kind: "ask", key, request: { kind: "ownTopics", topics: [{ topicId, owner }] } });
+    requests.push({ kind: "ask", key, request: { kind: "ownTopics", topics: [ownership] } });
   }
   // Partitions, replicas and settings stay as they were restored until the topic serves.
   if (partitions.awaitingRestore.count > 0) return requests;
-  return [...requests, ...topicUpdates(topic.spec, { row, factors: partitions.factors }, { resetsOmittedKeys: true })];
+  // Which keys are kept is known only once the controller has stored the new owner.
+  const resetsOmittedKeys = isSameResource(row.owner, owner) && row.owner?.pendingDeletion === undefined;
+  return [...requests, ...topicUpdates(topic.spec, { row, factors: partitions.factors }, { resetsOmittedKeys })];
 }
