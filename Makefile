@@ -154,6 +154,7 @@ compat-roll: setup ## Test a rolling upgrade and rollback while clients write (F
 	@$(NODE) test/compat/schemas.ts
 	@$(NODE) test/compat/mirroring.ts
 	@$(NODE) test/compat/demotion.ts
+	@$(NODE) test/operations/rollback.ts
 	@$(NODE) test/simulation/store/main.ts --seeds 20 --quiet --from $(FROM)
 
 .PHONY: compat-roll-ci
@@ -161,6 +162,7 @@ compat-roll-ci: setup ## Run the part of compat-roll that CI runs: an upgrade, a
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/compat/roll.ts --from $(FROM) \
 		--order "all of it, all back, and all again"
 	@$(NODE) test/compat/demotion.ts
+	@$(NODE) test/operations/rollback.ts
 	@$(NODE) test/simulation/store/main.ts --seeds 20 --quiet --from $(FROM)
 
 .PHONY: e2e

@@ -32,8 +32,8 @@ spec:
       memory: 2Gi
     limits:
       memory: 2Gi
-  # The topic of a deleted Topic keeps working for an hour. Apply the Topic again to keep its records.
-  topicDeletionDelay: 1h
+  # The topic of a deleted Topic keeps working for this delay, the default. Apply the Topic again to keep its records.
+  topicDeletionDelay: 24h
   # Namespace billing may create Topics and Users, within these limits: docs/how-to/tenants.md.
   allowedNamespaces:
     from: Names

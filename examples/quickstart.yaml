@@ -23,7 +23,7 @@ spec:
     name: quickstart
   partitions: 24
   replicationFactor: 3
-  # Keep the records if this resource is deleted, for example by a GitOps tool. The default, Delete, deletes them.
+  # Keep the records if this resource is deleted, as by a GitOps tool. The default, Delete, deletes them after 24 hours.
   deletionPolicy: Retain
   config:
     min.insync.replicas: "2"

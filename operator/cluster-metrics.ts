@@ -5,6 +5,8 @@ import type { SupervisedController } from "./hosting/supervised-controller.ts";
 import { addMirrorReportMetrics } from "./mirror-metrics.ts";
 import { addMoveMetrics } from "./move-metrics.ts";
 import type { ClusterOverview } from "./ports/cluster-overview.ts";
+import { millisecondsOf } from "./resources/duration.ts";
+import { DEFAULT_TOPIC_DELETION_DELAY } from "./resources/topic-deletion.ts";
 
 /** A cluster whose controller runs here. */
 export type MeasuredCluster = Pick<SupervisedController, "cluster" | "lastOverview" | "heap" | "restarts">;
@@ -78,6 +80,7 @@ export function addControllerMetrics(metrics: Metrics, clusters: () => Iterable<
   );
   addDamageGauges(gauge);
   addDeletionGauges(gauge);
+  addPendingTopicGauge(metrics, clusters);
   addElectionCounters((name, help, measure) => metrics.countersOf(name, help, each(measure)));
   addLossGauge(metrics, clusters);
   const overviews = () => Array.from(clusters(), (one) => ({ labels: labelsOf(one), overview: one.lastOverview }));
@@ -109,6 +112,21 @@ function addDeletionGauges(gauge: AddGauge): void {
     (one) => one.pendingDeletions.count,
   );
   gauge("tidemark_controller_deletions", "Deleted topics whose data is not yet removed.", (one) => one.deletionCount);
+}
+
+function addPendingTopicGauge(metrics: Metrics, clusters: () => Iterable<MeasuredCluster>): void {
+  const defaultMs = millisecondsOf(DEFAULT_TOPIC_DELETION_DELAY);
+  const help =
+    "Partitions of a topic that awaits deletion, for the 1,000 earliest deadlines. The delay is default " +
+    `(${DEFAULT_TOPIC_DELETION_DELAY}) or custom.`;
+  metrics.gauge("tidemark_controller_pending_deletion_partitions", help, function* () {
+    for (const one of clusters()) {
+      for (const { name, sinceMs, deadlineMs, partitionCount } of one.lastOverview.pendingDeletions.topics) {
+        const delay = deadlineMs - sinceMs === defaultMs ? "default" : "custom";
+        yield { labels: { ...labelsOf(one), topic: name, delay }, value: partitionCount };
+      }
+    }
+  });
 }
 
 function addDamageGauges(gauge: AddGauge): void {

@@ -78,7 +78,11 @@ test("a scrape of the operator has every metric of its own that an alert or a pa
     },
   });
   world.kubernetes.put(topicObject({ config: { "retention.ms": "soon" } }));
+  // A topic awaits its deletion.
+  world.kubernetes.put(topicObject({}, { name: "pruned" }));
   await world.pass();
+  world.kubernetes.remove({ kind: "Topic", namespace: "apps", name: "pruned" });
+  await world.pass(5000);
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;
   const response = await fetch(`http://127.0.0.1:${port}/metrics`);

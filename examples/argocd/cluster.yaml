@@ -7,8 +7,8 @@ spec:
   replicas: 3
   storage:
     size: 10Gi
-  # If a commit removes a Topic by mistake, revert it within an hour to keep the records.
-  topicDeletionDelay: 1h
+  # If a commit removes a Topic by mistake, revert it within this delay to keep the records. This is the default.
+  topicDeletionDelay: 24h
 ---
 apiVersion: tidemark.dev/v1alpha1
 kind: Topic

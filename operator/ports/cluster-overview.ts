@@ -1,3 +1,4 @@
+import type { PendingDeletion } from "#contract/resource-owner.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { AclRow } from "#contract/acls.ts";
@@ -129,7 +130,11 @@ export const usedStoreOf = ({ tiering }: ClusterOverview): string | null =>
 export interface PendingDeletionsOverview {
   readonly count: number;
   /** The first topics, by deadline. `resource` is the namespace and name of the deleted Topic. */
-  readonly topics: readonly { readonly name: string; readonly resource: string; readonly deadlineMs: number }[];
+  readonly topics: readonly (PendingDeletion & {
+    readonly name: string;
+    readonly resource: string;
+    readonly partitionCount: number;
+  })[];
 }
 
 /** A cluster as its reconciler sees it. The size depends on the brokers, not on topics or partitions. */

@@ -3,6 +3,8 @@ import { LISTED_DELETIONS_MAX } from "#contract/resource-owner.ts";
 import { matching } from "./cel.ts";
 import { closed, onKubernetes, wholeNumber } from "./fields.ts";
 
+export const DEFAULT_TOPIC_DELETION_DELAY = "24h";
+
 export const topicDeletionDelaySchema = Type.String({
   minLength: 1,
   maxLength: 5,

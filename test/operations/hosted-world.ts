@@ -7,10 +7,32 @@ import { MemoryMetadata, MemoryStore } from "../../controller/testing/memory-sto
 import type { ControllerHost } from "../../operator/hosting/controller-host.ts";
 import { hostInOneThread, storesWith } from "../../operator/hosting/testing/host.ts";
 import type { ClusterSpec } from "../../operator/resources/cluster.ts";
+import type { startReconcilers } from "../../operator/reconcilers/start.ts";
 import { clusterObject, World } from "../../operator/reconcilers/testing/world.ts";
 import { type BrokerProcess, SimulatedBrokers } from "./simulated-brokers.ts";
 
 const SHOP = { namespace: "apps", name: "shop" };
+
+/** The code of an operator. A released checkout has its own. */
+export interface OperatorCode {
+  readonly hostInOneThread: typeof hostInOneThread;
+  readonly startReconcilers: typeof startReconcilers;
+}
+
+type HostParts = Pick<HostedWorld, "clock" | "metadata" | "brokers">;
+
+function activeHost({ clock, metadata, brokers }: HostParts, create: OperatorCode["hostInOneThread"]): ControllerHost {
+  let ids = 0;
+  const host = create({
+    clock,
+    random: { next: () => 0, id: () => (++ids).toString(16).padStart(32, "0") },
+    logger: silent,
+    networkOf: () => brokers.network,
+    storesFor: () => storesWith(() => new MemoryStore({ clock }, { metadata })),
+  });
+  host.activate();
+  return host;
+}
 
 /**
  * The operator with the real controller of Cluster `shop`, on a simulated Kubernetes. Every ready pod runs a simulated
@@ -20,21 +42,13 @@ export class HostedWorld extends World {
   /** What the controller has committed. */
   readonly metadata: MemoryMetadata;
   readonly brokers: SimulatedBrokers;
-  readonly host: ControllerHost;
+  host: ControllerHost;
 
   constructor() {
     const clock = new FakeClock();
     const metadata = new MemoryMetadata();
     const brokers = new SimulatedBrokers(clock, metadata);
-    let ids = 0;
-    const host = hostInOneThread({
-      clock,
-      random: { next: () => 0, id: () => (++ids).toString(16).padStart(32, "0") },
-      logger: silent,
-      networkOf: () => brokers.network,
-      storesFor: () => storesWith(() => new MemoryStore({ clock }, { metadata })),
-    });
-    host.activate();
+    const host = activeHost({ clock, metadata, brokers }, hostInOneThread);
     super([], undefined, { clock, controls: host });
     this.metadata = metadata;
     this.brokers = brokers;
@@ -51,6 +65,16 @@ export class HostedWorld extends World {
     await this.stop();
     this.host.activate();
     await super.takeOver();
+  }
+
+  /** An upgrade or a rollback of the operator. `takeOver` must not follow, because it starts the first operator. */
+  async replaceOperator(code: OperatorCode): Promise<void> {
+    await this.stop();
+    this.host = activeHost(this, code.hostInOneThread);
+    const { clock, kubernetes, issuer, caches, settings, host: controls } = this;
+    const random = { next: () => 0.5, id: () => "f".repeat(32) };
+    const ports = { clock, kubernetes, controls, meter: { reconciled() {} }, random, issuer, logger: silent };
+    this.reconcilers = code.startReconcilers(ports, { caches, namespaces: [], settings });
   }
 
   /** The operator loses the Lease. */

@@ -59,7 +59,8 @@ async function run(seed: number, log: string[]): Promise<string | undefined> {
   world.metadata.onCommit = (_version, _changes, state) => margins.onCommit(state);
   world.brokers.copyMs = ({ moveThrottle }) => (moveThrottle === undefined ? 750 : 4000);
   const replicas = steps.upTo(BROKERS_MAX - 1);
-  await world.start({ replicas });
+  // The default delay would outlast the run.
+  await world.start({ replicas, topicDeletionDelay: seed % 2 === 0 ? "0s" : "5s" });
   log.push(`start ${replicas} brokers`, await steps.createOffsetsTopic(), await steps.createTopic());
   await untilIdle(world, steps, margins);
   for (let count = 0; count < STEP_COUNT && margins.violations.length === 0; count++) {

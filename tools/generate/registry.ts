@@ -140,6 +140,7 @@ function overviewWithAllSeries(): MeasuredCluster["lastOverview"] {
   return {
     ...overviewWith({ brokers: [brokerWith(broker, { demotion: SLOW_DISK })] }),
     suspects: [{ ...SLOW_DISK, broker, obstacle: "Disabled" }],
+    pendingDeletions: { count: 1, topics: [{ name: "", resource: "", partitionCount: 1, sinceMs: 0, deadlineMs: 0 }] },
     mirrorReport: { isCurrent: true, issueCounts: {} },
     startedMoves: { healing: 0, drain: 0, rebalance: 0, load: 0, diskUsage: 0 },
     healing: {

@@ -8,7 +8,7 @@ export interface Case {
   readonly clearAtMinute: number;
   /** A minute at which the fault is there already and the alert still waits; absent where it fires at once. */
   readonly waitsAtMinute?: number;
-  /** Labels of the alert besides its severity. */
+  /** Labels of the alert. The severity is needed only if the alert has a rule for each of several. */
   readonly labels: Readonly<Record<string, string>>;
 }
 

@@ -1,12 +1,14 @@
 import { broker, type Case, cluster, controller, managed, other } from "./case.ts";
 import { degradationCases } from "./degradation-cases.ts";
 import { eventLoopCases } from "./event-loop-cases.ts";
+import { topicDeletionCases } from "./topic-deletion-cases.ts";
 
 const electedUncleanly = "tidemark_controller_partitions_elected_uncleanly";
 
 export const cases: readonly Case[] = [
   ...degradationCases,
   ...eventLoopCases,
+  ...topicDeletionCases,
   {
     alert: "TidemarkPartitionsOffline",
     series: { [`tidemark_controller_partitions_offline{${controller}}`]: "3x5 0x10" },
@@ -565,14 +567,6 @@ export const cases: readonly Case[] = [
     waitsAtMinute: 1,
     firesAtMinute: 3,
     clearAtMinute: 8,
-    labels: managed,
-  },
-  {
-    alert: "TidemarkTopicDeletionPending",
-    series: { [`tidemark_controller_pending_topic_deletions{${controller}}`]: "2x5 0x10" },
-    waitsAtMinute: 0,
-    firesAtMinute: 1,
-    clearAtMinute: 6,
     labels: managed,
   },
   {

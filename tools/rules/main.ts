@@ -21,6 +21,9 @@ const RUNBOOKS = "https://runbooks.test";
 const filled = (text: string, labels: Readonly<Record<string, string>>): string =>
   text.replace(/\{\{ \$labels\.(\w+) \}\}/g, (_, name: string) => labels[name] ?? "");
 
+const isCaseOf = ({ alert, labels: { severity } }: Rule, one: Case): boolean =>
+  one.alert === alert && (one.labels["severity"] ?? severity) === severity;
+
 /** The alert that promtool expects. Values in summaries are not compared. */
 function expectedAlert(rule: Rule, labels: Case["labels"]): object {
   const { description, summary, runbook_url: runbook } = rule.annotations;
@@ -76,13 +79,13 @@ const folder = mkdtempSync(path.join(tmpdir(), "tidemark-rules-"));
 try {
   writeFileSync(path.join(folder, "as-shipped.yaml"), text);
   writeFileSync(path.join(folder, "rules.yaml"), withoutValues);
-  const byName = new Map(rulesOf(withoutValues).map((rule) => [rule.alert, rule]));
+  const tested = rulesOf(withoutValues);
   const tests = cases.flatMap((one) => {
-    const rule = byName.get(one.alert);
+    const rule = tested.find((candidate) => isCaseOf(candidate, one));
     if (rule === undefined) throw new Error(`there is a case of ${one.alert}, which is no alert`);
     return testsOf(rule, one);
   });
-  const untested = rules.filter(({ alert }) => !cases.some((one) => one.alert === alert));
+  const untested = rules.filter((rule) => !cases.some((one) => isCaseOf(rule, one)));
   if (untested.length > 0) throw new Error(`no case fires ${untested.map(({ alert }) => alert).join(", ")}`);
   tests.push(...missingSeriesTests(rules), ...panelIsolationTests());
   writeFileSync(path.join(folder, "tests.json"), JSON.stringify({ rule_files: ["rules.yaml"], tests }));
@@ -92,5 +95,5 @@ try {
   rmSync(folder, { recursive: true });
 }
 process.stdout.write(
-  `rules: ${rules.length} alerts, each seen firing by its fault and clearing without it, by promtool\n`,
+  `rules: ${rules.length} rules, each seen firing by its fault and clearing without it, by promtool\n`,
 );

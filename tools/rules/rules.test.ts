@@ -20,7 +20,7 @@ test("every metric that an alert reads is one that broker or operator show", () 
 });
 
 test("every alert has a runbook under its own name, and every runbook an alert", () => {
-  const wanted = readRules().map(({ alert }) => runbookOf(alert));
+  const wanted = [...new Set(readRules().map(({ alert }) => runbookOf(alert)))];
   expect(readdirSync(runbooks).sort()).toEqual(wanted.toSorted());
   for (const { alert, annotations } of readRules()) {
     expect(annotations.runbook_url).toBe(`RUNBOOKS/${runbookOf(alert)}`);
@@ -34,12 +34,8 @@ test("docs/how-to/monitoring.md links to the runbook of every alert", () => {
 });
 
 test("every alert is shown to fire and to clear, and says how urgent it is", () => {
-  expect([...new Set(cases.map(({ alert }) => alert))].sort()).toEqual(
-    readRules()
-      .map(({ alert }) => alert)
-      .sort(),
-  );
-  for (const { labels } of readRules()) expect(["critical", "warning"]).toContain(labels.severity);
+  expect(new Set(cases.map(({ alert }) => alert))).toEqual(new Set(readRules().map(({ alert }) => alert)));
+  for (const { labels } of readRules()) expect(["critical", "warning", "info"]).toContain(labels.severity);
 });
 
 test("the metrics of a query are told from functions, labels and words", () => {

@@ -587,14 +587,57 @@ groups:
           runbook_url: RUNBOOKS/tidemark-resource-stalled.md
       - alert: TidemarkTopicDeletionPending
         # The wait hides the rename of a Topic, in which the old resource is pruned before the new one is applied.
+        # Only traffic after the Topic's deletion counts as use. A topic counts as empty only if every partition says so.
         expr: |-
-          max by (tidemark_namespace, tidemark_cluster) (tidemark_controller_pending_topic_deletions) > 0
+          (
+            max by (tidemark_namespace, tidemark_cluster, topic) (tidemark_controller_pending_deletion_partitions{delay="custom"}) > 0
+            or max by (tidemark_namespace, tidemark_cluster, topic) (tidemark_controller_pending_deletion_partitions) > 0
+            and sum by (tidemark_namespace, tidemark_cluster, topic) (label_replace(
+              rate(tidemark_topic_bytes_in_total[10m]) + rate(tidemark_topic_bytes_out_total[10m]),
+              "tidemark_namespace", "$1", "namespace", "(.*)"
+            )) > 0
+            and max by (tidemark_namespace, tidemark_cluster, topic) (max_over_time(tidemark_controller_pending_deletion_partitions[5m] offset 10m)) > 0
+          )
+          unless max by (tidemark_namespace, tidemark_cluster, topic) (tidemark_controller_pending_deletion_partitions)
+          == count by (tidemark_namespace, tidemark_cluster, topic) (label_replace(
+            max by (namespace, tidemark_cluster, topic, partition) (tidemark_partition_log_end_offset - tidemark_partition_log_start_offset) == 0,
+            "tidemark_namespace", "$1", "namespace", "(.*)"
+          ))
+          or label_replace(
+            max by (tidemark_namespace, tidemark_cluster) (tidemark_controller_pending_topic_deletions) > 0
+            unless max by (tidemark_namespace, tidemark_cluster) (tidemark_controller_pending_topic_deletions)
+            <= count by (tidemark_namespace, tidemark_cluster) (max by (tidemark_namespace, tidemark_cluster, topic) (tidemark_controller_pending_deletion_partitions)),
+            "topic", "(unlisted)", "", ""
+          )
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: {{ $value }} topics will be deleted with their records'
-          description: 'Their Topic resources were deleted. To keep a topic, apply its Topic again before the deadline in status.pendingTopicDeletions of the Cluster.'
+          summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: topic {{ $labels.topic }} will be deleted with its records'
+          description: 'Its Topic resource was deleted. To keep the topic, apply its Topic again before the deadline in status.pendingTopicDeletions of the Cluster.'
+          runbook_url: RUNBOOKS/tidemark-topic-deletion-pending.md
+      - alert: TidemarkTopicDeletionPending
+        # A prune often removes the clients too, so an unused topic is reported as well.
+        expr: |-
+          max by (tidemark_namespace, tidemark_cluster, topic) (tidemark_controller_pending_deletion_partitions{delay="default"}) > 0
+          unless (
+            sum by (tidemark_namespace, tidemark_cluster, topic) (label_replace(
+              rate(tidemark_topic_bytes_in_total[10m]) + rate(tidemark_topic_bytes_out_total[10m]),
+              "tidemark_namespace", "$1", "namespace", "(.*)"
+            )) > 0
+            and max by (tidemark_namespace, tidemark_cluster, topic) (max_over_time(tidemark_controller_pending_deletion_partitions[5m] offset 10m)) > 0
+          )
+          unless max by (tidemark_namespace, tidemark_cluster, topic) (tidemark_controller_pending_deletion_partitions)
+          == count by (tidemark_namespace, tidemark_cluster, topic) (label_replace(
+            max by (namespace, tidemark_cluster, topic, partition) (tidemark_partition_log_end_offset - tidemark_partition_log_start_offset) == 0,
+            "tidemark_namespace", "$1", "namespace", "(.*)"
+          ))
+        for: 1m
+        labels:
+          severity: info
+        annotations:
+          summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: topic {{ $labels.topic }} will be deleted with its records'
+          description: 'Its Topic resource was deleted. To keep the topic, apply its Topic again before the deadline in status.pendingTopicDeletions of the Cluster.'
           runbook_url: RUNBOOKS/tidemark-topic-deletion-pending.md
       - alert: TidemarkRollFailed
         expr: |-

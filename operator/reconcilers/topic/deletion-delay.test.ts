@@ -63,6 +63,35 @@ test("Events and the status announce the deadline and both remedies, and the top
   expect(eventsOf(world, "TopicDeleted")).toHaveLength(1);
 });
 
+describe("by default", () => {
+  async function deleted(): Promise<World> {
+    const world = new World();
+    await world.start();
+    put(world, "apps/orders");
+    await world.pass();
+    world.kubernetes.remove({ kind: "Topic", namespace: "apps", name: "orders" });
+    return world;
+  }
+
+  test("the topic is deleted 24 hours after its Topic", async () => {
+    const world = await deleted();
+    await world.pass(5000);
+    const { sinceMs, deadlineMs } = rows(world)[0]!.owner!.pendingDeletion!;
+    expect(deadlineMs - sinceMs).toBe(24 * 3_600_000);
+    await world.clock.advance(deadlineMs - world.clock.now() - 10_000);
+    await expectDeletionAt(world, deadlineIn(world));
+  });
+
+  test.each([0, 60_000])("a Topic that is applied again after %i ms has its old topic", async (afterMs) => {
+    const world = await deleted();
+    const { topicId } = rows(world)[0]!;
+    await world.pass(afterMs);
+    put(world, "apps/orders");
+    await world.pass(5000);
+    expect([rows(world), pendingIn(world)]).toMatchObject([[{ topicId }], undefined]);
+  });
+});
+
 describe.each([0, 5000])("%i ms after the deletion", (agoMs) => {
   test.each(["team/orders", "team/renamed", "apps/orders", "granted/orders"])("%s keeps the topic", async (key) => {
     const world = await pruned({ agoMs });
@@ -106,7 +135,8 @@ test("the topic counts towards its tenant's limit until a client deletes it", as
 const changes: Readonly<Record<string, (world: World) => unknown>> = {
   "a change of operator": (world) => changeOperator(world),
   "a shorter delay": (world) => world.edit({ topicDeletionDelay: "1s" }),
-  "the removal of the delay and the tenant": (world) => world.replaceSpec({ replicas: 3, storage: { size: "1Gi" } }),
+  "the removal of the delay and the tenant": (world) =>
+    world.replaceSpec({ replicas: 3, storage: { size: "1Gi" }, topicDeletionDelay: "0s" }),
 };
 
 test.each(Object.entries(changes))("the deadline survives %s", async (_, change) => {
@@ -183,7 +213,7 @@ test.each<[string, boolean, AdviceCase]>([
   ["a delay", false, { annotations, cluster: { topicDeletionDelay: "1h" } }],
 ])("a Topic with %s gets advice about prunes: %s", async (_, isAdvised, { spec, cluster, ...metadata }) => {
   const world = new World();
-  await world.start(cluster);
+  await world.start({ topicDeletionDelay: "0s", ...cluster });
   world.kubernetes.put(topicObject(spec, metadata));
   await world.pass();
   const { advice } = statusOf(world.kubernetes.see("Topic", "orders"));

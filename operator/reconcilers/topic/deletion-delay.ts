@@ -1,15 +1,16 @@
-import type { PendingDeletion } from "#contract/resource-owner.ts";
+import { LISTED_DELETIONS_MAX, type PendingDeletion } from "#contract/resource-owner.ts";
 import type { TopicOwner } from "#contract/rows.ts";
 import type { PendingDeletionsOverview } from "../../ports/cluster-overview.ts";
 import { type KubernetesEvent, keyOfObject, objectKey } from "../../ports/kubernetes.ts";
 import { millisecondsOf } from "../../resources/duration.ts";
 import { timestamp } from "../../resources/timestamp.ts";
-import type { PendingTopicDeletions } from "../../resources/topic-deletion.ts";
+import { DEFAULT_TOPIC_DELETION_DELAY, type PendingTopicDeletions } from "../../resources/topic-deletion.ts";
 import type { ClusterResource, TopicResource } from "../../specs/custom-resources.ts";
 
 /* The delay between the deletion of a Topic and the deletion of its topic (docs/adr/0034). */
 
-export const deletionDelayMsOf = ({ spec }: ClusterResource): number => millisecondsOf(spec.topicDeletionDelay ?? "0s");
+export const deletionDelayMsOf = ({ spec }: ClusterResource): number =>
+  millisecondsOf(spec.topicDeletionDelay ?? DEFAULT_TOPIC_DELETION_DELAY);
 
 /** The arguments of `tidemark topics delete`. A topic name may start with a dash. */
 function deleteArguments(cluster: ClusterResource, name: string): string {
@@ -38,7 +39,9 @@ export function pendingDeletionsFieldOf(
   return {
     pendingTopicDeletions: {
       count,
-      topics: topics.map(({ deadlineMs, ...topic }) => ({ ...topic, deleteAt: timestamp(deadlineMs) })),
+      topics: topics
+        .slice(0, LISTED_DELETIONS_MAX)
+        .map(({ name, resource, deadlineMs }) => ({ name, resource, deleteAt: timestamp(deadlineMs) })),
       message: remedies(cluster, count === 1 ? first.name : "NAME"),
     },
   };
@@ -55,7 +58,7 @@ export function pruneAdvice({ metadata, spec }: TopicResource, cluster: ClusterR
   const options = (annotations["argocd.argoproj.io/sync-options"] ?? "").split(",").map((option) => option.trim());
   if (options.includes("Prune=false") || options.includes("Prune=confirm")) return null;
   return (
-    "If Argo CD prunes this Topic, as in a rename, its records are deleted within seconds. Set the Cluster's " +
-    "spec.topicDeletionDelay, or this Topic's deletionPolicy: Retain."
+    "If Argo CD prunes this Topic, as in a rename, its records are deleted within seconds. Raise the Cluster's " +
+    "spec.topicDeletionDelay, or set this Topic's deletionPolicy: Retain."
   );
 }

@@ -8,9 +8,10 @@ import { topicObject, World } from "../testing/world.ts";
 
 type Tenancy = NonNullable<ClusterSpec["allowedNamespaces"]>;
 
+/** deletion-delay.test.ts covers Clusters with a delay. */
 async function started(tenancy: Tenancy = {}, row: TopicRow | null = null): Promise<World> {
   const world = new World();
-  await world.start({ allowedNamespaces: { from: "All", ...tenancy } });
+  await world.start({ topicDeletionDelay: "0s", allowedNamespaces: { from: "All", ...tenancy } });
   if (row !== null) world.control.set({ topics: [row], partitions: [partitionWith()] });
   return world;
 }

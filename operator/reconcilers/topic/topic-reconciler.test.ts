@@ -8,7 +8,7 @@ import { clusterObject, topicObject, World } from "../testing/world.ts";
 
 async function withTopic(spec: Partial<TopicSpec> = {}, row: TopicRow | null = null): Promise<World> {
   const world = new World();
-  await world.start();
+  await world.start({ topicDeletionDelay: "0s" });
   if (row !== null) world.control.set({ topics: [row], partitions: [partitionWith({ topicId: row.topicId })] });
   world.kubernetes.put(topicObject(spec));
   await world.pass(5000);

@@ -10,7 +10,12 @@ export const CYCLES_PER_LARGE_CLUSTER = 4;
 const KINDS = ["Topic", "User"] as const;
 
 const startCluster = (venue: Venue, name: string, brokers: number): Promise<PlayedCluster> =>
-  PlayedCluster.start(venue, { namespace: NAMESPACE, name, brokers, spec: { security: "Secure" } });
+  PlayedCluster.start(venue, {
+    namespace: NAMESPACE,
+    name,
+    brokers,
+    spec: { security: "Secure", topicDeletionDelay: "0s" },
+  });
 
 /** Creates, changes and deletes Clusters, Topics and Users. The brokers are simulated. */
 export class Churn {

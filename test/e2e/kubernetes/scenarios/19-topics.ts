@@ -29,31 +29,38 @@ async function isRefused(patch: Promise<string>): Promise<string> {
   throw new Error("fewer partitions than before were accepted");
 }
 
-/** A Topic that is applied again within the delay keeps its records. Without a Topic, the topic is deleted. */
-async function delaysDeletion(context: Context, topic: string, checkRecords: () => Promise<unknown>): Promise<void> {
+/** Runs `steps` while the Cluster has this deletion delay instead of the default. */
+async function withDelay(context: Context, delay: string, steps: () => Promise<unknown>): Promise<void> {
   const { kube, cluster } = context;
   const setDelay = async (topicDeletionDelay: string | null): Promise<void> => {
     await context.patch(`tmc/${cluster.name}`, cluster.namespace, { spec: { topicDeletionDelay } });
     await kube.condition("Cluster", cluster, { type: "Reconciled" });
   };
+  try {
+    await setDelay(delay);
+    await steps();
+  } finally {
+    await setDelay(null);
+  }
+}
+
+/** A Topic that is applied again within the default delay keeps its records. Without a Topic, the topic is deleted. */
+async function delaysDeletion(context: Context, topic: string, checkRecords: () => Promise<unknown>): Promise<void> {
+  const { kube, cluster } = context;
   const prune = (): Promise<string> => kube.kubectl(["--namespace", cluster.namespace, "delete", `topic/${topic}`]);
   const where = ["--cluster", `${cluster.namespace}/${cluster.name}`, "--kubeconfig", kube.kubeconfigFile];
   const isAnnounced = async (): Promise<boolean> =>
     (await runToEnd(process.execPath, [command, "status", ...where])).includes(`tidemark topics delete ${topic} `);
   const limits = { limitMs: STEP_LIMIT_MS, stepMs: 1000 };
-  try {
-    await setDelay("1h");
-    await prune();
-    await until(`the deletion of ${topic} is announced`, isAnnounced, limits);
-    await context.makeTopic(topic, cluster, { partitions: 5 });
-    await until(`the deletion of ${topic} is cancelled`, async () => !(await isAnnounced()), limits);
-    await checkRecords();
-    await setDelay("5s");
+  await prune();
+  await until(`the deletion of ${topic} is announced`, isAnnounced, limits);
+  await context.makeTopic(topic, cluster, { partitions: 5 });
+  await until(`the deletion of ${topic} is cancelled`, async () => !(await isAnnounced()), limits);
+  await checkRecords();
+  await withDelay(context, "5s", async () => {
     await prune();
     await until(`${topic} is deleted`, async () => !(await context.topics()).includes(topic), limits);
-  } finally {
-    await setDelay(null);
-  }
+  });
 }
 
 /** What a Topic may become, and what becomes of the topic when it is deleted. */
@@ -74,9 +81,11 @@ export async function run(context: Context): Promise<string> {
   const read = await context.check(written.target, written.ackedOf);
   await context.makeTopic(kept, cluster, { ...narrow, deletionPolicy: "Retain" });
   await context.makeTopic(gone, cluster, { ...narrow, deletionPolicy: "Delete" });
-  await kube.kubectl(["--namespace", namespace, "delete", `topic/${kept}`, `topic/${gone}`, "--timeout=30s"]);
-  const isGone = async (): Promise<boolean> => !(await context.topics()).includes(gone);
-  await until(`${gone} is gone`, isGone, { limitMs: STEP_LIMIT_MS });
+  await withDelay(context, "0s", async () => {
+    await kube.kubectl(["--namespace", namespace, "delete", `topic/${kept}`, `topic/${gone}`, "--timeout=30s"]);
+    const isGone = async (): Promise<boolean> => !(await context.topics()).includes(gone);
+    await until(`${gone} is gone`, isGone, { limitMs: STEP_LIMIT_MS });
+  });
   if (!(await context.topics()).includes(kept)) throw new Error(`${kept} is gone although it was to be retained`);
   await delaysDeletion(context, grown, () => context.check(written.target, written.ackedOf));
   return `3 to 5 partitions, 2 to 3 replicas, ${read} records still there; one retained, one deleted, one delayed`;

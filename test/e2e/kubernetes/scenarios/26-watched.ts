@@ -21,6 +21,7 @@ const ABSENT = Object.values({
   acls: ["authorization_denials_total"],
   oauthIssuer: ["oauth_keys"],
   stalledResource: ["stalled_resources"],
+  deletedTopic: ["controller_pending_deletion_partitions"],
   quotas: ["throttles_total", "throttled_seconds_total"],
   httpApi: ["http_"],
   schemaRegistry: ["schema_"],

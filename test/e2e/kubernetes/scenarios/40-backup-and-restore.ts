@@ -47,6 +47,8 @@ function resourcesOf(clusterName: string): object[] {
       replicas: ["ctu", VELERO].includes(clusterName) ? 2 : 1,
       security: "Secure",
       storage: { size: "1Gi", deletionPolicy: "Delete" },
+      // With a delay, a wrong deletion would not show before the scenario ends.
+      topicDeletionDelay: "0s",
       resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "512Mi" } },
       config: { "group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 1 },
       allowedNamespaces: { from: "Names", names: [TENANT], access: [{ groups: ["{namespace}.*"] }] },

@@ -69,6 +69,7 @@ async function start(kube: Kube): Promise<void> {
       security: "Secure",
       storage: { ephemeral: true },
       allowedNamespaces: ALLOWED,
+      topicDeletionDelay: "0s",
     }),
   );
   const stalled = new Set<string>();
