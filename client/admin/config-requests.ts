@@ -9,8 +9,12 @@ import { type AdminClient, explainMissing } from "./admin-client.ts";
 
 export type ConfigEntry = Infer<typeof describeConfigs.response>["results"][number]["configs"][number];
 
+/** A null value resets its key. */
+export type ConfigChanges = readonly (readonly [key: string, value: string | null])[];
+
 const SET = 0;
 const DELETE = 1;
+const TOPICS_PER_REQUEST = 1000;
 
 const onWire = ({ kind, name }: ConfigResource) => ({ resourceType: resourceTypes[kind], resourceName: name });
 
@@ -41,14 +45,32 @@ export async function configsOf(
   return (results[0]?.configs ?? []).toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Applies all changes or none. A null value resets its key. */
+/** The configs `keys` of each topic, by topic. Fails if any topic cannot be described. */
+export async function configsOfTopics(
+  client: AdminClient,
+  { topics, keys }: { topics: readonly string[]; keys: readonly string[] },
+): Promise<Map<string, readonly ConfigEntry[]>> {
+  const found = new Map<string, readonly ConfigEntry[]>();
+  for (let start = 0; start < topics.length; start += TOPICS_PER_REQUEST) {
+    const resources = topics
+      .slice(start, start + TOPICS_PER_REQUEST)
+      .map((name) => ({ ...onWire({ kind: "topic", name }), configurationKeys: keys }));
+    const request = { resources, includeSynonyms: false, includeDocumentation: false };
+    const { results } = await client.request(describeConfigs, request);
+    for (const { resourceName, configs } of results) found.set(resourceName, configs);
+  }
+  return found;
+}
+
+/** Applies all changes or none. */
 export async function alterConfigs(
   client: AdminClient,
   resource: ConfigResource,
-  changes: readonly (readonly [key: string, value: string | null])[],
+  changes: ConfigChanges,
+  { validateOnly = false } = {},
 ): Promise<void> {
   const configs = changes.map(([name, value]) => ({ name, configOperation: value === null ? DELETE : SET, value }));
-  const request = { resources: [{ ...onWire(resource), configs }], validateOnly: false };
+  const request = { resources: [{ ...onWire(resource), configs }], validateOnly };
   const broker = await brokerFor(client, resource);
   await client.call((kafka) => kafka.request(incrementalAlterConfigs, request, broker), explainMissing(resource.name));
 }

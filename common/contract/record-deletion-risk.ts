@@ -1,3 +1,4 @@
+import { topicConfigKeys } from "./config-keys.ts";
 import { isTrue, listElements } from "./config-text.ts";
 import { type BrokerConfigLayers, type ConfigMap, topicValue } from "./config-values.ts";
 
@@ -21,6 +22,14 @@ export const PROTECTING_KEYS = [
 export type ProtectingKey = (typeof PROTECTING_KEYS)[number];
 
 export const isProtectingKey = (key: string): key is ProtectingKey => PROTECTING_KEYS.some((one) => one === key);
+
+/** The broker keys that give `key` its default, in order of precedence. */
+export const defaultKeysOf = (key: ProtectingKey): string[] =>
+  topicConfigKeys.get(key)!.synonyms.map((synonym) => synonym.key);
+
+/** Whether `name` is a protecting key, or a broker key that gives one its default. */
+export const decidesRetention = (name: string): boolean =>
+  PROTECTING_KEYS.some((key) => key === name || defaultKeysOf(key).includes(name));
 
 /** A topic's effective values, defaults included. The value of an absent key is unknown; other keys are ignored. */
 export interface EffectiveChange {
