@@ -8,7 +8,7 @@ import {
   quotaTypes,
   type QuotaValues,
 } from "#contract/quotas.ts";
-import { plainValue } from "./setting-values.ts";
+import { enteredValue } from "./setting-values.ts";
 
 const TYPE_NAMES = { user: "user", "client-id": "client id", ip: "IP address" } as const;
 
@@ -34,8 +34,8 @@ export function quotaChangeIn(
   { fields, before }: { fields: Readonly<Partial<Record<QuotaKey, string>>>; before: QuotaValues },
 ): Pick<QuotaChange, "entity" | "values"> {
   const values = keysFor(entity).flatMap((key) => {
-    const text = plainValue(key, fields[key] ?? "");
-    const value = text === "" ? null : Number(text);
+    const { value: text, problem } = enteredValue(key, fields[key] ?? "");
+    const value = text === "" ? null : problem === undefined ? Number(text) : Number.NaN;
     return value === (before[key] ?? null) ? [] : [[key, value] as const];
   });
   return { entity, values: Object.fromEntries(values) };

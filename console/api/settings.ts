@@ -23,11 +23,22 @@ export interface Setting {
   readonly fallback: { readonly key: string; readonly value: string | null; readonly source: SettingSource } | null;
 }
 
+export interface SettingChange {
+  readonly resource: SettingsResource;
+  readonly key: string;
+  /** Null resets the key. */
+  readonly value: string | null;
+  /** The user has accepted that the change may delete records. */
+  readonly isConfirmed: boolean;
+}
+
+/** `unconfirmed`: nothing was changed, because the change may delete records. */
+export type SettingOutcome = { readonly kind: "changed" } | { readonly kind: "unconfirmed"; readonly warning: string };
+
 export interface SettingsApi {
   /** Sorted by key. */
   "settings.describe": { input: { resource: SettingsResource }; output: readonly Setting[] };
-  /** A null value resets the key. */
-  "settings.change": { input: { resource: SettingsResource; key: string; value: string | null }; output: null };
+  "settings.change": { input: SettingChange; output: SettingOutcome };
 }
 
 /** The source of the values that are set on `resource` itself, and can therefore be reset there. */

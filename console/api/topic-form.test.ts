@@ -27,6 +27,10 @@ test.each<[Partial<TopicForm>, string]>([
   [{ partitions: "1e3" }, "from 1 to 100,000"],
   [{ replicationFactor: "-1" }, "replication factor must be"],
   [{ settings: "compact" }, "must have the form key=value"],
+  [{ retention: "7" }, "has no unit"],
+  [{ retention: "2592000" }, "has no unit"],
+  [{ retention: "1M" }, "minutes or months"],
+  [{ settings: "retention.ms=7" }, "has no unit"],
   [{ retention: "1d", settings: "retention.ms=5" }, "retention.ms is given twice"],
 ])("a form with %j is rejected: %s", (change, says) => {
   expect(topicIn({ ...FORM, ...change })).toContain(says);

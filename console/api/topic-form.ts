@@ -1,6 +1,6 @@
 import { topicNameProblem } from "#contract/topic-name.ts";
 import { exact } from "./format.ts";
-import { plainValue } from "./setting-values.ts";
+import { type EnteredValue, enteredValue } from "./setting-values.ts";
 import { type NewTopic, PARTITIONS_MAX, REPLICAS_MAX } from "./topics.ts";
 
 /** The fields of the form that creates a topic. An empty field selects the brokers' default. */
@@ -20,19 +20,34 @@ export function integerIn(text: string, { least, most }: { least: number; most: 
   return /^\d+$/.test(text.trim()) && value >= least && value <= most ? value : null;
 }
 
+export const retentionIn = ({ retention }: TopicForm): EnteredValue =>
+  enteredValue("retention.ms", retention, { needsUnit: true });
+
+/** The lines of the field for other settings. */
+export function settingsIn({ settings }: TopicForm): (readonly [key: string, entered: EnteredValue])[] {
+  const lines = settings.split("\n").map((line) => line.trim());
+  return lines
+    .filter((line) => line !== "")
+    .map((line) => {
+      const at = line.indexOf("=");
+      if (at < 1) return [line, { value: "", problem: "A setting must have the form key=value" }];
+      const key = line.slice(0, at).trim();
+      return [key, enteredValue(key, line.slice(at + 1))];
+    });
+}
+
 function configsIn(form: TopicForm): Map<string, string> | string {
+  const retention = retentionIn(form);
+  if (retention.problem !== undefined) return `Retention: ${retention.problem}`;
   const fields = [
     ["cleanup.policy", form.cleanupPolicy],
-    ["retention.ms", plainValue("retention.ms", form.retention)],
+    ["retention.ms", retention.value],
   ] as const;
   const configs = new Map<string, string>(fields.filter(([, value]) => value !== ""));
-  for (const line of form.settings.split("\n").map((one) => one.trim())) {
-    if (line === "") continue;
-    const at = line.indexOf("=");
-    if (at < 1) return `The setting "${line}" must have the form key=value`;
-    const key = line.slice(0, at).trim();
+  for (const [key, { value, problem }] of settingsIn(form)) {
     if (configs.has(key)) return `The setting ${key} is given twice`;
-    configs.set(key, plainValue(key, line.slice(at + 1)));
+    if (problem !== undefined) return `The setting "${key}": ${problem}`;
+    configs.set(key, value);
   }
   return configs;
 }

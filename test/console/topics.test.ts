@@ -4,7 +4,7 @@ import type { AclRow } from "#contract/acls.ts";
 import { controllerOf } from "../../cli/client/running.ts";
 import { requestController } from "../../cli/local/controller-client.ts";
 import { aclsOf, storeAcls } from "../../client/admin/acl-requests.ts";
-import { configsOf } from "../../client/admin/config-requests.ts";
+import { alterConfigs, configsOf } from "../../client/admin/config-requests.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
 import { quotasOf } from "../../client/admin/quota-requests.ts";
 import { storePassword, usersOf } from "../../client/admin/user-requests.ts";
@@ -104,7 +104,13 @@ describe("topics", () => {
     await expectText(page.getByRole("alert"), `'${MARKUP}' has characters other than`);
     await field(page, "Name").fill("-Audit");
     await field(page, "Replication factor").fill("2");
+    for (const [ambiguous, says] of Object.entries({ 7: "has no unit", "1M": "minutes or months" })) {
+      await field(page, "Retention").fill(ambiguous);
+      await button(page, "Create").click();
+      await expectText(page.getByRole("alert"), says);
+    }
     await field(page, "Retention").fill("2h");
+    await expectText(page.getByRole("dialog"), "Entered: 2 h");
     await button(page, "Create").click();
     await expectText(page.getByRole("alert"), /replication factor/i);
     await field(page, "Replication factor").fill("");
@@ -116,7 +122,7 @@ describe("topics", () => {
     await openTab(page, "Settings");
     await button(page, "Edit retention.bytes").click();
     await field(page, "Value").fill("1 GB");
-    await expectText(page, "exceeds 1.00 GB will be deleted");
+    await expectText(page, "Entered: 1.00 GB");
     await submit(page, "Save");
     await expectText(section(page, "Changed"), "1000000000");
     await button(page, "Reset retention.ms").click();
@@ -135,6 +141,38 @@ describe("topics", () => {
     await button(page, "Delete topic").click();
     await expectText(page, "2 topics, 4 partitions");
     expect((await site.admin.cluster(["-Audit"])).topics.size).toBe(0);
+  });
+
+  test("a setting that can delete records is saved only once that value is confirmed", async () => {
+    const page = await browser.open(running, { path: "topics/payments/settings" });
+    await button(page, "Edit retention.ms").click();
+    expect(await field(page, "Value").inputValue()).toBe("7d");
+    await field(page, "Value").fill("3");
+    await button(page, "Save").click();
+    await expectText(page.getByRole("alert"), "has no unit");
+    for (const days of [3, 2]) {
+      await field(page, "Value").fill(`${days}d`);
+      await button(page, "Save").click();
+      await expectText(page.getByRole("dialog"), `can delete records older than ${days} d in topic payments`);
+      expect(await button(page, "Save").isDisabled()).toBe(true);
+      await field(page, "Allow these records to be deleted").check();
+    }
+    expect(await ownConfigs("payments")).toEqual([]);
+    await inspect(page, "topic-setting-deletion");
+    await submit(page, "Save");
+    expect(await ownConfigs("payments")).toEqual(["retention.ms=172800000"]);
+    await button(page, "Reset retention.ms").click();
+    await submit(page, "Reset");
+  });
+
+  test("resetting a default of all brokers names the topics that would lose records", async () => {
+    await alterConfigs(site.admin, { kind: "broker", name: "" }, [["log.retention.ms", "-1"]]);
+    const page = await browser.open(running, { path: "brokers/0?tab=cluster" });
+    await button(page, "Reset log.retention.ms").click();
+    await button(page, "Reset").click();
+    await expectText(page.getByRole("dialog"), "can delete records older than 7 d in topic payments.");
+    await field(page, "Allow these records to be deleted").check();
+    await submit(page, "Reset");
   });
 });
 

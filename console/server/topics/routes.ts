@@ -15,6 +15,7 @@ const name = protocolText;
 const configs: Check = (value) => isObject(value) && listUpTo(2 * CONFIGS_MAX, name)(Object.entries(value).flat());
 const brokerId = matching(/^[0-9]{0,10}$/);
 const resource = anyOf(object({ kind: oneOf("topic"), name }), object({ kind: oneOf("broker"), name: brokerId }));
+const settingChange = object({ resource, key: name, value: nullable(name), isConfirmed: flag });
 const groups = listUpTo(LAG_GROUPS_MAX, object({ id: name, type: oneOf("classic", "consumer", "share") }));
 const newTopic = object({
   name,
@@ -55,8 +56,5 @@ export const topicsRoutes: readonly Route[] = [
 
   query("settings.describe", object({ resource }), (input, { viewer }) => describeSettings(viewer, input.resource)),
 
-  change("settings.change", object({ resource, key: name, value: nullable(name) }), async (input, { viewer }) => {
-    await changeSetting(viewer, input);
-    return null;
-  }),
+  change("settings.change", settingChange, (input, { viewer }) => changeSetting(viewer, input)),
 ];

@@ -1,8 +1,11 @@
 import { configSources, configTypeNumbers } from "#contract/config-description.ts";
 import { brokerConfigKeys, topicConfigKeys } from "#contract/config-keys.ts";
 import { alterConfigs, type ConfigEntry, configsOf } from "../../../client/admin/config-requests.ts";
+import { checkDeletion } from "../../../client/admin/deletion-check.ts";
+import { deletionWarning } from "../../../client/admin/deletion-warning.ts";
+import { bytesText, durationText } from "../../api/format.ts";
 import type { NeededAcl } from "../../api/missing-acl.ts";
-import type { Setting, SettingSource, SettingsResource } from "../../api/settings.ts";
+import type { Setting, SettingChange, SettingOutcome, SettingSource, SettingsResource } from "../../api/settings.ts";
 import { needing } from "../authorization.ts";
 import type { Viewer } from "../route.ts";
 
@@ -67,8 +70,18 @@ export async function describeSettings(viewer: Viewer, resource: SettingsResourc
   return entries.map((entry) => settingOf(entry, resource.kind));
 }
 
-export const changeSetting = (
-  viewer: Viewer,
-  { resource, key, value }: { resource: SettingsResource; key: string; value: string | null },
-): Promise<void> =>
-  needing(viewer, [aclFor(resource, "ALTER_CONFIGS")], () => alterConfigs(viewer.admin, resource, [[key, value]]));
+/** The warning, if the change has to be confirmed. */
+async function warningOf({ admin }: Viewer, { resource, key, value }: SettingChange): Promise<string | null> {
+  const warning = deletionWarning(await checkDeletion(admin, resource, [[key, value]]), { durationText, bytesText });
+  return warning === null ? null : `This change ${warning}. That cannot be undone.`;
+}
+
+export function changeSetting(viewer: Viewer, change: SettingChange): Promise<SettingOutcome> {
+  const { resource, key, value, isConfirmed } = change;
+  return needing(viewer, [aclFor(resource, "ALTER_CONFIGS")], async () => {
+    const warning = isConfirmed ? null : await warningOf(viewer, change);
+    if (warning !== null) return { kind: "unconfirmed", warning };
+    await alterConfigs(viewer.admin, resource, [[key, value]]);
+    return { kind: "changed" };
+  });
+}

@@ -1,13 +1,10 @@
 /* What the sections of the access page share. */
 import "./access.css";
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
-import { printable } from "#base/printable.ts";
 import { principalLabel } from "../../../api/principals.ts";
 import type { Problem } from "../../../api/problem.ts";
 import { paths } from "../../lib/paths.ts";
-import { Checkbox } from "../../ui/fields.tsx";
-import { Notice } from "../../ui/states.tsx";
+import { useConsent } from "../../ui/consent.tsx";
 import { Badge, Name } from "../../ui/values.tsx";
 
 export interface SectionProps {
@@ -33,20 +30,6 @@ export const ViewerBadge = ({ isSuperuser }: { isSuperuser: boolean }): VNode =>
 /** The empty state of a section. It is one line, so that the other sections stay in view. */
 export function NoRows({ isFiltered, children }: { isFiltered: boolean; children: string }): VNode {
   return <p class="card muted">{isFiltered ? "Nothing matches the filter." : children}</p>;
-}
-
-/** A warning that has to be acknowledged before its form can be submitted. Another warning needs another consent. */
-function useConsent(warning: string | null, label: string): { notice: VNode | null; isGiven: boolean } {
-  const [accepted, setAccepted] = useState<string | null>(null);
-  if (warning === null) return { notice: null, isGiven: true };
-  const isGiven = accepted === warning;
-  const notice = (
-    <Notice tone="warning">
-      <p>{printable(warning)}</p>
-      <Checkbox label={label} isChecked={isGiven} onChange={(isChecked) => setAccepted(isChecked ? warning : null)} />
-    </Notice>
-  );
-  return { notice, isGiven };
 }
 
 /** For a change that takes away the viewer's own access. */

@@ -6,9 +6,11 @@ import { type QuotaKey, quotaProblem, type QuotaRow, type QuotaType } from "#con
 import { quotaCommands } from "../../../api/admin-commands.ts";
 import { ProblemError } from "../../../api/problem.ts";
 import { entityIn, entityText, keysFor, quotaChangeIn } from "../../../api/quota-form.ts";
+import { enteredValue } from "../../../api/setting-values.ts";
 import { call } from "../../lib/server.ts";
 import { currentSession } from "../../lib/session.ts";
 import { FormDialog } from "../../ui/dialog.tsx";
+import { EnteredHint } from "../../ui/entered-hint.tsx";
 import { SelectField, TextField } from "../../ui/fields.tsx";
 import { showDone } from "../../ui/toast-store.ts";
 import { useNameConsent } from "./parts.tsx";
@@ -82,7 +84,8 @@ export function QuotaDialog(props: QuotaDialogProps & { user: string; quota: Quo
   const field = (key: QuotaKey): VNode => (
     <TextField
       key={key}
-      {...QUOTA_LABELS[key]}
+      label={QUOTA_LABELS[key].label}
+      hint={<EnteredHint entered={enteredValue(key, fields[key] ?? "")} hint={QUOTA_LABELS[key].hint} />}
       value={fields[key] ?? ""}
       onChange={(text) => setFields((last) => ({ ...last, [key]: text }))}
     />

@@ -1,15 +1,17 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
+import { printable } from "#base/printable.ts";
 import { createTopicCommand } from "../../../api/admin-commands.ts";
 import { counted } from "../../../api/format.ts";
 import { ProblemError } from "../../../api/problem.ts";
-import { type TopicForm, topicIn } from "../../../api/topic-form.ts";
+import { retentionIn, settingsIn, type TopicForm, topicIn } from "../../../api/topic-form.ts";
 import { cluster, refreshCluster } from "../../lib/cluster.ts";
 import { navigate } from "../../lib/location.ts";
 import { paths } from "../../lib/paths.ts";
 import { call } from "../../lib/server.ts";
 import { currentSession } from "../../lib/session.ts";
 import { FormDialog } from "../../ui/dialog.tsx";
+import { EnteredHint } from "../../ui/entered-hint.tsx";
 import { Field, SelectField, TextField } from "../../ui/fields.tsx";
 import { showDone } from "../../ui/toast-store.ts";
 
@@ -28,6 +30,13 @@ const EMPTY: TopicForm = {
   retention: "",
   settings: "",
 };
+
+function settingsHint(form: TopicForm): string {
+  const understood = settingsIn(form).flatMap(([key, { meaning }]) =>
+    meaning === undefined ? [] : `${printable(key)} is ${meaning}`,
+  );
+  return `One key=value on each line${understood.length === 0 ? "" : `. Entered: ${understood.join(", ")}`}`;
+}
 
 export function CreateTopicDialog({ onClose }: { onClose: () => void }): VNode {
   const [form, setForm] = useState(EMPTY);
@@ -75,10 +84,10 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }): VNode {
           label="Retention"
           {...bound("retention")}
           placeholder={DEFAULT}
-          hint="12h, 7d, or -1 for unlimited"
+          hint={<EnteredHint entered={retentionIn(form)} hint="30min, 12h, 7d, or -1 for unlimited" />}
         />
       </div>
-      <Field label="Other settings" hint="One key=value on each line">
+      <Field label="Other settings" hint={settingsHint(form)}>
         {(control) => (
           <textarea
             {...control}

@@ -3,10 +3,13 @@ import { useState } from "preact/hooks";
 import { printable } from "#base/printable.ts";
 import { settingCommand } from "../../../api/admin-commands.ts";
 import type { TopicState } from "../../../api/cluster-state.ts";
-import { mayDeleteRecords, plainValue, quantityOf, readableValue } from "../../../api/setting-values.ts";
+import { ProblemError } from "../../../api/problem.ts";
+import { editableText, type EnteredValue, enteredValue, quantityOf } from "../../../api/setting-values.ts";
 import type { Setting, SettingsResource } from "../../../api/settings.ts";
 import { call } from "../../lib/server.ts";
 import { currentSession } from "../../lib/session.ts";
+import { useConsent } from "../../ui/consent.tsx";
+import { EnteredHint } from "../../ui/entered-hint.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { PasswordField } from "../../ui/password-field.tsx";
 import { SelectField, TextField } from "../../ui/fields.tsx";
@@ -28,8 +31,8 @@ interface SettingDialogProps extends SettingEdit {
 }
 
 const UNIT_HINTS = {
-  duration: "Milliseconds, or a duration such as 12h or 7d",
-  size: "Bytes, or a size such as 10 MB or 1 GiB",
+  duration: "A duration such as 500ms, 30min, 12h or 7d",
+  size: "A size such as 512 B, 10 MB or 1 GiB",
 } as const;
 
 function ValueField(props: { setting: Setting; value: string; onChange: (value: string) => void }): VNode {
@@ -40,11 +43,13 @@ function ValueField(props: { setting: Setting; value: string; onChange: (value: 
     const options = [...new Set([setting.value ?? "", ...choices])].map((one) => [one, printable(one)] as const);
     return <SelectField label="Value" {...bound} options={options} />;
   }
-  const [quantity, readable] = [quantityOf(key), readableValue(key, plainValue(key, props.value))];
+  const quantity = quantityOf(key);
   const hint =
-    quantity === null
-      ? choices && `One or more of ${choices.join(", ")}, separated by commas`
-      : `${UNIT_HINTS[quantity]}${readable === null ? "" : `. Entered: ${readable}`}`;
+    quantity === null ? (
+      choices && `One or more of ${choices.join(", ")}, separated by commas`
+    ) : (
+      <EnteredHint entered={enteredValue(key, props.value)} hint={UNIT_HINTS[quantity]} />
+    );
   return <TextField label="Value" {...bound} hint={hint ?? undefined} />;
 }
 
@@ -58,22 +63,19 @@ function Fallback({ setting: { key, fallback } }: { setting: Setting }): VNode {
   );
 }
 
-function deletionText(key: string, next: string | null): string {
-  const limit = next === null ? null : readableValue(key, next);
-  if (limit === null) return "Existing records may be deleted.";
-  return quantityOf(key) === "duration"
-    ? `Records older than ${limit} will be deleted.`
-    : `The oldest records of a partition that exceeds ${limit} will be deleted.`;
-}
-
 export function SettingDialog({ setting, isReset, resource, topic, onChanged, onClose }: SettingDialogProps): VNode {
-  const { key, fallback } = setting;
-  const [text, setText] = useState(setting.value ?? "");
-  const value = isReset ? null : setting.isSensitive ? text : plainValue(key, text);
-  // The fallback may be in another unit, such as log.retention.hours.
-  const next = value ?? (fallback?.key.endsWith(key) === true ? fallback.value : null);
+  const { key } = setting;
+  const [text, setText] = useState(editableText(key, setting.value ?? ""));
+  const [unconfirmed, setUnconfirmed] = useState<{ text: string; warning: string } | null>(null);
+  // A warning is about the value that was sent, so another value is checked again.
+  const warning = unconfirmed?.text === text ? unconfirmed.warning : null;
+  const consent = useConsent(warning, "Allow these records to be deleted");
+  const entered: EnteredValue = setting.isSensitive ? { value: text } : enteredValue(key, text);
+  const [value, problem] = isReset ? [null] : [entered.value, entered.problem];
   const save = async (): Promise<void> => {
-    await call("settings.change", { resource, key, value });
+    if (problem !== undefined) throw new ProblemError({ kind: "invalid", message: problem });
+    const outcome = await call("settings.change", { resource, key, value, isConfirmed: warning !== null });
+    if (outcome.kind === "unconfirmed") return setUnconfirmed({ text, warning: outcome.warning });
     onChanged();
     onClose();
     showDone(`${isReset ? "Reset" : "Changed"} ${key}`);
@@ -83,16 +85,15 @@ export function SettingDialog({ setting, isReset, resource, topic, onChanged, on
     <FormDialog
       title={`${isReset ? "Reset" : "Edit"} ${key}`}
       submitLabel={isReset ? "Reset" : "Save"}
-      command={settingCommand({ resource, key, value: shown }, currentSession())}
-      canSubmit={!(setting.isSensitive && value === "")}
+      command={problem === undefined ? settingCommand({ resource, key, value: shown }, currentSession()) : null}
+      isDestructive={warning !== null}
+      canSubmit={consent.isGiven && !(setting.isSensitive && value === "")}
       onSubmit={save}
       onClose={onClose}
     >
       {setting.documentation !== null && <p class="muted">{printable(setting.documentation)}</p>}
       {isReset ? <Fallback setting={setting} /> : <ValueField setting={setting} value={text} onChange={setText} />}
-      {mayDeleteRecords(key, { from: setting.value, to: next }) && (
-        <Notice tone="warning">{deletionText(key, next)} That cannot be undone.</Notice>
-      )}
+      {consent.notice}
       {topic?.isInternal === true && (
         <Notice tone="warning">
           Coordinators keep their state in this topic. A wrong setting can lose that state.
