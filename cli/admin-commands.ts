@@ -113,6 +113,7 @@ function configsCommand(): Command {
       .option("--topic <topic>", "select this topic")
       .option("--broker <id>", "select this broker; all selects the cluster-wide default")
       .option("--group <group>", "select this share group, or this group with the consumer protocol");
+  const yes = "do not ask for confirmation; without a terminal, required for a change that can delete records";
   return new Command("configs")
     .summary("show and change the configs of topics, brokers and groups")
     .addCommand(
@@ -124,11 +125,13 @@ function configsCommand(): Command {
     .addCommand(
       of("set", "set configs atomically: all of them or none")
         .argument("<key=value...>", "configs, with Kafka's key names")
+        .option("--yes", yes)
         .action(async (words: string[], options) => (await load()).setConfigs(words, options)),
     )
     .addCommand(
       of("unset", "reset keys to their defaults")
         .argument("<key...>", "Kafka's key names")
+        .option("--yes", yes)
         .action(async (keys: string[], options) => (await load()).unsetConfigs(keys, options)),
     );
 }

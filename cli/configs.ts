@@ -5,14 +5,17 @@ import type { AdminClient } from "../client/admin/admin-client.ts";
 import { ifAvailable, warnIfMisspelt } from "./client/misspellings.ts";
 import { warnOfTinyRetention } from "./config-warnings.ts";
 import { withAdmin } from "./client/with-admin.ts";
-import { alterConfigs, configsOf } from "../client/admin/config-requests.ts";
-import type { ClientOptions } from "./client/broker-access.ts";
+import { alterConfigs, type ConfigChanges, configsOf } from "../client/admin/config-requests.ts";
+import { checkDeletion } from "../client/admin/deletion-check.ts";
+import { deletionWarning } from "../client/admin/deletion-warning.ts";
+import { type ConfirmationOptions, isConfirmed, isInteractive } from "./client/confirmation.ts";
+import { durationText } from "./terminal/durations.ts";
 import { endWithReader, warn } from "./terminal/exit.ts";
 import { assignments } from "./terminal/key-values.ts";
-import { type Output, print } from "./terminal/table.ts";
+import { print } from "./terminal/table.ts";
+import { bytesText } from "./terminal/units.ts";
 
-interface ConfigOptions extends ClientOptions {
-  readonly output: Output;
+interface ConfigOptions extends ConfirmationOptions {
   readonly topic?: string;
   /** A broker's id, or "all". */
   readonly broker?: string;
@@ -76,9 +79,23 @@ async function keysNotSet(client: AdminClient, resource: ConfigResource, keys: r
   return keys.filter((key) => !liftsThrottles(key) && !own.some(({ name }) => name === key));
 }
 
-async function change(options: ConfigOptions, changes: readonly (readonly [string, string | null])[]): Promise<void> {
+/** @throws TidemarkError REFUSED if the change may delete records, and the user does not confirm it. */
+async function confirmDeletion(client: AdminClient, options: ConfigOptions, changes: ConfigChanges): Promise<void> {
+  const check = await checkDeletion(client, resourceOf(options), changes);
+  const warning = deletionWarning(check, { durationText, bytesText });
+  if (warning === null) return;
+  if (!isInteractive(options.output)) {
+    throw new TidemarkError("REFUSED", `nothing was changed, because this change ${warning}; add --yes to apply it`);
+  }
+  if (!(await isConfirmed(`This change ${warning}. Apply it?`, options, client))) {
+    throw new TidemarkError("REFUSED", "nothing was changed");
+  }
+}
+
+async function change(options: ConfigOptions, changes: ConfigChanges): Promise<void> {
   const resource = resourceOf(options);
   await withAdmin(options, async (client) => {
+    if (options.yes !== true) await confirmDeletion(client, options, changes);
     const unset = changes.flatMap(([key, value]) => (value === null ? [key] : []));
     const unchanged = await keysNotSet(client, resource, unset);
     await alterConfigs(client, resource, changes);

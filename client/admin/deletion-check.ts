@@ -1,4 +1,4 @@
-/* Finds the topics whose records a change of configs endangers. The commands and the console ask before such a change. */
+/* Finds the topics whose records a change of configs endangers, for the commands and the console. */
 import { isTidemarkError } from "#base/errors.ts";
 import type { ConfigResource } from "#contract/admin-calls.ts";
 import { configSources } from "#contract/config-description.ts";

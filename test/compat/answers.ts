@@ -203,7 +203,7 @@ class Asked {
     await this.ask("topics", "show", "orders");
     await this.ask("configs", "set", "retention.ms=1000000000", "--topic", "orders");
     await this.ask("configs", "show", "--topic", "orders");
-    await this.ask("configs", "unset", "retention.ms", "--topic", "orders");
+    await this.ask("configs", "unset", "retention.ms", "--topic", "orders", "--yes");
     const { out } = await this.#run("consume", "orders", "--json", "--max", "1").told();
     this.#learn("JSON of tidemark consume", JSON.parse(out));
   }
