@@ -12,9 +12,16 @@ import type { AvroSchema } from "#schemas/avro/model.ts";
 import { mavenJars } from "#testing/maven.ts";
 import { runToSuccess } from "#testing/processes.ts";
 import { type AvroPair, avroPair } from "../harness/avro-pairs.ts";
+import { compareUnits } from "./units.ts";
 
 const SHOWN_MAX = 5;
 const isRejection = (result: string): boolean => result.startsWith("rejected: ");
+const javaArguments = (jars: string): string[] => [
+  "-XX:TieredStopAtLevel=1",
+  "-XX:+UseSerialGC",
+  "-cp",
+  path.join(jars, "*"),
+];
 
 /** In the form that Verdicts.java writes. */
 function ourResults({ reference, texts }: AvroPair): string[] {
@@ -47,7 +54,7 @@ async function javaResults(jars: string, pairs: readonly AvroPair[]): Promise<st
     const [input, output] = [path.join(directory, "pairs"), path.join(directory, "results")];
     const encoded = (text: string): string => Buffer.from(text).toString("base64");
     writeFileSync(input, pairs.map(({ reference, texts }) => [reference, ...texts].map(encoded).join()).join("\n"));
-    const args = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", path.join(jars, "*")];
+    const args = javaArguments(jars);
     await runToSuccess({ file: "java", args }, [path.join(import.meta.dirname, "Verdicts.java"), input, output]);
     const lines = readFileSync(output, "utf8").trimEnd().split("\n");
     return lines.map((line) => line.split(",").map((result) => Buffer.from(result, "base64").toString()));
@@ -85,6 +92,10 @@ for (const [at, pair] of pairs.entries()) {
       console.log(`SEED=${firstSeed + at} PAIRS=1, result ${index}\n  Java: ${java}\n  ours: ${ours}`);
   }
 }
+const units = await compareUnits(javaArguments(jars.folder));
+agreements.set("verdicts on units", units.pairs - units.differences.length);
+differences += units.differences.length;
+for (const difference of units.differences.slice(0, SHOWN_MAX)) console.log(difference);
 if (count === 1) console.log([pairs[0]!.reference, ...pairs[0]!.texts].join("\n").replace(/\n +/g, " "));
 const summary = [...agreements.keys()].sort().map((name) => `${agreements.get(name)} ${name}`);
 console.log(`avro check: ${count} pairs, ${summary.join(", ")}, ${differences} differences`);
