@@ -9,6 +9,7 @@ import type { ControllerPorts } from "./controller-ports.ts";
 import { apply } from "./machine/apply.ts";
 import { cancelledPurges } from "./machine/backup/abandoned-backup.ts";
 import { backupAtTakeover } from "./machine/backup/backup-row.ts";
+import { firstPendingRow } from "./machine/backup/pending-restore.ts";
 import type { Change } from "./machine/changes.ts";
 import { reassignAfterMs } from "./machine/healing-guards.ts";
 import { type History, withEnd } from "./machine/history.ts";
@@ -156,8 +157,9 @@ export class Takeover {
 
   /** A restore starts in the commit that creates the store, or never: only then the cluster certainly has no data. */
   #restoreChanges(loaded: Loaded, recovery: Recovery | null): Change[] {
-    return isNewCluster(loaded, recovery) && this.#options.backup().restore !== null
-      ? [{ kind: "restore", row: { phase: "awaitingBrokers" } }]
+    const options = this.#options.backup();
+    return isNewCluster(loaded, recovery) && options.restore !== null
+      ? [{ kind: "restore", row: firstPendingRow(options) }]
       : [];
   }
 

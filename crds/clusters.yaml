@@ -490,7 +490,8 @@ spec:
                     autoRestore:
                       type: boolean
                       description: If the Cluster has neither metadata nor data on any volume, restores the newest backup of its namespace and
-                        name from spec.objectStore, if there is one. It has no effect on a Cluster that has data.
+                        name from spec.objectStore, if there is one. Without it and spec.restore, such a Cluster waits
+                        while that backup may have records. It has no effect on a Cluster that has data.
                 restore:
                   type: object
                   description: Creates the cluster from a backup. It can be corrected until the restore has started. It never changes a

@@ -41,10 +41,13 @@ describe("metadata image", () => {
     expect(image.snapshot().healsByDefault).toBe(healsByDefault);
   });
 
-  test("the start of backup ends a pending restore", () => {
+  test.each([
+    ["the start of backup", { backup: { isEnabled: true } as BackupRow }],
+    ["the first topic", { topics: [topic("a", "t")] }],
+  ])("%s ends a pending restore", (_, rows) => {
     const image = new MetadataImage();
     image.applySnapshot({ ...none, restore: { phase: "resolving" } }, version(1));
-    image.applyDelta({ ...none, backup: { isEnabled: true } as BackupRow }, version(2));
+    image.applyDelta({ ...none, ...rows }, version(2));
     expect(image.restore).toBeNull();
   });
 

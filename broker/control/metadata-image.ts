@@ -334,8 +334,8 @@ export class MetadataImage {
     this.#healsByDefault = rows.healsByDefault ?? this.#healsByDefault;
     this.#backup = rows.backup ?? this.#backup;
     this.#restore = rows.restore ?? this.#restore;
-    // Backup never starts while a restore is pending, so the controller has found nothing to restore.
-    if (rows.backup !== undefined && isPending(this.#restore)) this.#restore = null;
+    // While a restore is pending, backup does not start and no topic is created. So the cluster has started empty.
+    if (isPending(this.#restore) && (rows.backup !== undefined || rows.topics.length > 0)) this.#restore = null;
     return { brokers, topics, partitions, deletions: rows.deletions, brokerConfigs: rows.brokerConfigs };
   }
 

@@ -57,7 +57,7 @@ function* backup(facts: KubernetesFacts): Findings {
   if (spec.backup.autoRestore !== true) {
     yield warning(
       "The backup is not restored automatically.",
-      "After a disaster, a Cluster that is applied again starts empty.",
+      "After a disaster, a Cluster that is applied again does not serve until you request the restore.",
       "Set spec.backup.autoRestore: true.",
     );
   }

@@ -49,6 +49,9 @@ export const RESTORE_SOURCE = "restore-source";
 /** A broker can restore its cluster from the cluster's own object store (docs/adr/0058). */
 export const AUTO_RESTORE = "auto-restore";
 
+/** A broker can look for a backup of its cluster's name without restoring it (`PendingRestore.backupCheck`). */
+export const BACKUP_CHECK = "backup-check";
+
 /**
  * What a broker of this version can do beyond those of the first release, as far as it takes the whole cluster: clients
  * are told of it only once every broker can.
@@ -72,7 +75,8 @@ export const ABILITIES: readonly string[] = [
 /** `ABILITIES`, and those of backup and restore as far as the broker has their object stores. */
 export function abilitiesOf({ hasStore, hasSource }: { hasStore: boolean; hasSource: boolean }): readonly string[] {
   if (!hasStore && !hasSource) return ABILITIES;
-  return [...ABILITIES, BACKUP, ...(hasSource ? [RESTORE_SOURCE] : []), ...(hasStore ? [AUTO_RESTORE] : [])];
+  const withStore = hasStore ? [AUTO_RESTORE, BACKUP_CHECK] : [];
+  return [...ABILITIES, BACKUP, ...(hasSource ? [RESTORE_SOURCE] : []), ...withStore];
 }
 
 /** Absent in what a broker of an earlier version says of itself, and in what an earlier controller says of any. */

@@ -1,7 +1,7 @@
 import type { LeaderEpoch, PartitionIndex, TopicId } from "../base/ids.ts";
 import type { BackedUpTopic, BackupMetadata } from "./backup-metadata.ts";
-import type { BackupProgress, BackupStatus, LostRange, PointRef, Problem } from "./backup.ts";
-import type { RestoreSource, RestoreStatus } from "./restore.ts";
+import type { BackupProgress, BackupStatus, LostRange, PointRef } from "./backup.ts";
+import type { RestoreFailure, RestoreSource, RestoreStatus } from "./restore.ts";
 
 /*
  * Control messages of backup and restore. They need no feature: a broker sends them only while its metadata has the row
@@ -49,7 +49,7 @@ export interface RestoreProgress {
   /** In stage `copy`. */
   readonly copiedBytes?: number | undefined;
   readonly totalBytes?: number | undefined;
-  readonly failure?: Problem | undefined;
+  readonly failure?: RestoreFailure | undefined;
 }
 
 /** The pin is deleted: that of the cluster's restore in phase `unpinning`, or one in `BackupRow.unpins`. */
@@ -75,7 +75,7 @@ export interface BackupFlushed {
   readonly isCovered: boolean;
 }
 
-/** For a pending automatic restore: the object store at `location` works, and has no backup of this cluster. */
+/** For a pending automatic restore or backup check: the object store at `location` has no backup that counts. */
 export interface NothingToRestore {
   readonly type: "nothingToRestore";
   readonly location: string;

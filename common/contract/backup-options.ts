@@ -28,6 +28,11 @@ export interface RestoreOptions {
    * cluster that has data, or has no backup, runs without a restore.
    */
   readonly automatic?: "only" | "withSource" | undefined;
+  /**
+   * Nothing is restored: a new cluster waits while its own object store may have a backup of its name. `ignored` ends
+   * the wait if it is the cluster id of that backup, or the new cluster's own id.
+   */
+  readonly backupCheck?: { readonly ignored?: string | undefined } | undefined;
   /** A broker may still run with an earlier source or target, so no restore point is imported. */
   readonly hasOutdatedBrokers?: boolean | undefined;
 }

@@ -6,6 +6,7 @@ import { type Check, flag, list, nullable, object, oneOf, optional, text, whole 
 export const generation: Check = (value) => typeof value === "string" && /^[0-9a-f]{1,64}$/.test(value);
 
 export const problem = object({ reason: text, message: text });
+export const restoreFailure = object({ reason: text, message: text, clusterId: optional(text) });
 export const pointRef = object({ clusterId: text, generation, pointId: text, timeMs: whole(0) });
 const offsetRange = { topicId: text, partition: whole(0), from: whole(0), to: whole(0) };
 export const lostRanges = optional(list(object({ ...offsetRange, manifestSequence: optional(whole(1)) })));
@@ -48,6 +49,7 @@ export const restoreSource = {
 const pendingRestore = object({
   phase: oneOf("awaitingBrokers", "resolving"),
   automatic: optional(object({ name: text, namespace: optional(text), intervalMs: whole(1) })),
+  backupCheck: optional(object({ name: text, namespace: optional(text), ignored: optional(text) })),
 });
 const importedRestore = object({
   ...restoreSource,

@@ -23,10 +23,23 @@ export interface AutoRestore extends ClusterName {
   readonly intervalMs: number;
 }
 
+/** Asks whether the cluster's own object store has a backup of this name that may have records (docs/adr/0058). */
+export interface BackupCheck extends ClusterName {
+  /** The cluster id of a backup that the administrator does not want to restore. */
+  readonly ignored?: string | undefined;
+}
+
+export interface RestoreFailure extends Problem {
+  /** With the reason `BackupExists`: the value of `BackupCheck.ignored` that lets the cluster start empty. */
+  readonly clusterId?: string | undefined;
+}
+
 /** The cluster has no topics yet. In `resolving`, the live broker with the lowest id sends `offerRestore`. */
 export interface PendingRestore {
   readonly phase: "awaitingBrokers" | "resolving";
   readonly automatic?: AutoRestore | undefined;
+  /** The cluster may start empty. Brokers run the check only without `automatic` and without a restore source. */
+  readonly backupCheck?: BackupCheck | undefined;
 }
 
 /**
@@ -61,7 +74,7 @@ export interface RestoreStatus {
   /** What the restore waits for without any fault, such as brokers that have not started. */
   readonly waiting: Problem | null;
   /** What stops the restore. It continues when the cause is removed, except in phase `Rejected`. */
-  readonly failure: Problem | null;
+  readonly failure: RestoreFailure | null;
   /** Topics that still need the objects of their restore point. */
   readonly restoringTopicCount: number;
   readonly restoringTopics: readonly string[];
@@ -88,5 +101,6 @@ export const RESTORE_REASONS = [
   "BackupDamaged",
   "MetadataNotStored",
   "ClusterHasData",
+  "BackupExists",
 ] as const;
 export type RestoreReason = (typeof RESTORE_REASONS)[number];

@@ -1,7 +1,7 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { RestoreProgress } from "#contract/backup-control.ts";
 import type { BackupProgress, BackupStatus, Problem } from "#contract/backup.ts";
-import { isPending, type RestorePhase, type RestoreStatus } from "#contract/restore.ts";
+import { isPending, type RestoreFailure, type RestorePhase, type RestoreStatus } from "#contract/restore.ts";
 import { coordinatingBrokerOf } from "#contract/coordinating-broker.ts";
 import { type BackupProblem, backupLocation } from "../machine/backup/backup-row.ts";
 import { importObstacle, type RestoreProblem } from "../machine/backup/pending-restore.ts";
@@ -20,6 +20,7 @@ export interface Reported {
 }
 
 const RESOLVING: RestoreProblem = { reason: "Resolving", message: "a broker is reading the restore point" };
+const CHECKING: RestoreProblem = { reason: "Resolving", message: "a broker is looking for a backup of this name" };
 const HAS_DATA: RestoreProblem = {
   reason: "ClusterHasData",
   message: "nothing was restored, because the cluster existed before; restore into a new cluster",
@@ -130,8 +131,10 @@ function phaseOf(
   { restore, backupOptions }: State,
   { isLoading, isDone }: { isLoading: boolean; isDone: boolean },
 ): RestorePhase | null {
-  if (restore === null)
-    return backupOptions.restore === null || backupOptions.restore.automatic === "only" ? null : "Rejected";
+  if (restore === null) {
+    const { restore: options } = backupOptions;
+    return options === null || options.automatic === "only" || options.backupCheck !== undefined ? null : "Rejected";
+  }
   if (isPending(restore)) return "Pending";
   if (isDone) return "Completed";
   return isLoading ? "Loading" : "CopyingHistory";
@@ -141,12 +144,16 @@ function pendingProblems(state: State, reported: Reported): Pick<RestoreStatus, 
   const obstacle = importObstacle(state);
   if (obstacle?.reason === "RestoreNotRequested") return { waiting: null, failure: obstacle };
   if (obstacle !== null) return { waiting: obstacle, failure: null };
-  const failure = coordinatorFailure(state, reported) ?? reported.rejection;
-  return { waiting: failure === null ? RESOLVING : null, failure };
+  const isChecking = state.backupOptions.restore?.backupCheck !== undefined;
+  const latest = coordinatorFailure(state, reported) ?? reported.rejection;
+  // The result of the check is outdated once a restore is requested.
+  const failure = !isChecking && latest?.reason === "BackupExists" ? null : latest;
+  if (failure !== null) return { waiting: null, failure };
+  return { waiting: isChecking ? CHECKING : RESOLVING, failure: null };
 }
 
 /** The coordinating broker pins and unpins. Another broker's report is from a time when it had that role. */
-function coordinatorFailure({ brokers }: State, { stages }: Reported): Problem | null {
+function coordinatorFailure({ brokers }: State, { stages }: Reported): RestoreFailure | null {
   const coordinator = coordinatingBrokerOf(brokers.values());
   return (
     stages.find(({ broker, report }) => broker === coordinator && report.stage === "resolve")?.report.failure ?? null

@@ -49,7 +49,8 @@ export function recoveredChanges(
     if (kept.promotions !== undefined) changes.push({ kind: "promotions", rows: kept.promotions });
     if (kept.backup !== undefined) changes.push({ kind: "backup", row: kept.backup });
     // A new store may wait for a restore, although the brokers have the data of another cluster.
-    const restore = kept.restore ?? null;
+    // A broker may have missed the empty start of its cluster, which an update does not always show.
+    const restore = isPending(kept.restore) && kept.topics.length > 0 ? null : (kept.restore ?? null);
     if (restore !== null || state.restore !== null) changes.push({ kind: "restore", row: restore });
   }
   return changes;

@@ -16,7 +16,14 @@ import {
 import { patternTypes } from "#contract/acls.ts";
 import { waitingDeadLettersShape } from "#contract/dead-letters.ts";
 import { configAuthorShape } from "#contract/group-settings.ts";
-import { backupProgress, generation, lostRanges, pointRef, problem, restoreSource } from "#contract/backup-shapes.ts";
+import {
+  backupProgress,
+  generation,
+  lostRanges,
+  pointRef,
+  restoreFailure,
+  restoreSource,
+} from "#contract/backup-shapes.ts";
 import type { AdminRequest } from "#contract/admin-calls.ts";
 import type { ToController } from "#contract/control.ts";
 import type { MirrorRequest } from "#contract/mirror.ts";
@@ -346,7 +353,7 @@ const messages: ChecksByTag<ToController, "type"> = {
     stage: oneOf("resolve", "load", "copy"),
     copiedBytes: optional(whole(0)),
     totalBytes: optional(whole(0)),
-    failure: optional(problem),
+    failure: optional(restoreFailure),
   }),
   nothingToRestore: object({ location: text }),
   restoreUnpinned: object({ name: text }),

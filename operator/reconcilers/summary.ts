@@ -10,6 +10,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "AuthenticationRequired",
   "AuthorizationRequired",
   "BackupDamaged",
+  "BackupExists",
   "BrokerNotFound",
   "BrokerUnsupported",
   "BucketNotFound",

@@ -42,7 +42,8 @@ export const backupSchema = closed(
         "x-tidemark-default": false,
         description:
           "If the Cluster has neither metadata nor data on any volume, restores the newest backup of its namespace " +
-          "and name from spec.objectStore, if there is one. It has no effect on a Cluster that has data.",
+          "and name from spec.objectStore, if there is one. Without it and spec.restore, such a Cluster waits while " +
+          "that backup may have records. It has no effect on a Cluster that has data.",
       }),
     ),
   },

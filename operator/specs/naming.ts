@@ -55,7 +55,7 @@ export const PVC_METADATA_ANNOTATION = "tidemark.dev/pvc-metadata";
 /** On claims: whose data they hold, for when all else of a cluster is gone. */
 export const CLUSTER_ID_ANNOTATION = "tidemark.dev/cluster-id";
 
-/** On a Cluster: the cluster id of a newer backup that the administrator does not want to restore. */
+/** On a Cluster: the id of a backup that must not be restored. A new cluster's own id skips the search for one. */
 export const IGNORE_BACKUP_ANNOTATION = "tidemark.dev/ignore-backup";
 /** On claims: a hash of the `spec.restore` that created their data. */
 export const RESTORED_FROM_ANNOTATION = "tidemark.dev/restored-from";

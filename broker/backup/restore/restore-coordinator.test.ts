@@ -21,12 +21,15 @@ class Scene {
     ...{ topics: () => [], partitions: () => [] },
   };
   errorCode = 0;
+  hasSource = true;
+  coordinator: RestoreCoordinator | null = null;
 
   async start(me = 1): Promise<Scheduler> {
     const { store, clock } = this.source;
     const tasks = new Scheduler(clock);
     const coordinator = new RestoreCoordinator({
-      ...{ me: me as BrokerId, clock, tasks, logger: silent, store, restore: { store, target: {} } },
+      ...{ me: me as BrokerId, clock, tasks, logger: silent, store },
+      restore: this.hasSource ? { store, target: {} } : null,
       ...{ cluster: this.cluster, replica: () => undefined },
       onBug: (error) => expect(error).toBeUndefined(),
       session: {
@@ -38,6 +41,7 @@ class Scene {
         },
       },
     });
+    this.coordinator = coordinator;
     coordinator.onSession();
     await clock.advance(10);
     return tasks;
@@ -114,4 +118,40 @@ test("the pins of finished restores are deleted and reported, also after a failu
   expect(unpinned()).toEqual([]);
   await clock.advance(250);
   expect([unpinned(), await scene.pins()]).toEqual([["restore-topic", "restore-new"], ["mine"]]);
+});
+
+async function checking(): Promise<Scene> {
+  const scene = new Scene();
+  await scene.writePoint();
+  scene.hasSource = false;
+  scene.cluster.restore = { phase: "resolving", backupCheck: { name: "main" } };
+  return scene;
+}
+
+test("a check for a backup writes nothing, and the administrator's choice ends its backoff", async () => {
+  const scene = await checking();
+  const { store, clock } = scene.source;
+  const before = new Map(store.objects);
+  await scene.start();
+  await clock.advance(100_000);
+  expect([scene.offers, new Map(store.objects)]).toEqual([[], before]);
+  for (const report of scene.reports) expect(report).toMatchObject({ failure: { reason: "BackupExists" } });
+  scene.cluster.restore = { phase: "resolving", backupCheck: { name: "main", ignored: "c" } };
+  scene.coordinator!.onRows();
+  await clock.advance(10);
+  expect(scene.reports).toContainEqual({ type: "nothingToRestore", location: store.location });
+});
+
+test("a store that cannot be read does not pass for an empty one", async () => {
+  const scene = await checking();
+  scene.source.store.fail({ operation: "list" }, "AccessDenied");
+  await scene.start();
+  expect(scene.reports).toMatchObject([{ failure: { reason: "AccessDenied" } }]);
+});
+
+test("a requested restore takes the place of the check", async () => {
+  const scene = await checking();
+  scene.hasSource = true;
+  await scene.start();
+  expect(scene.offers).toHaveLength(1);
 });

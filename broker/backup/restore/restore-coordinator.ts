@@ -1,11 +1,12 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { PointRef } from "#contract/backup.ts";
-import { type AutoRestore, isPending, restorePinName } from "#contract/restore.ts";
+import { type AutoRestore, type BackupCheck, isPending, type RestoreRow, restorePinName } from "#contract/restore.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import type { RestoreSource } from "../../remote/remote-host.ts";
 import { STORE_BACKOFF } from "../../remote/remote-limits.ts";
 import type { StepResult, Task } from "../../tasks/task.ts";
 import { findOwnBackup, quietMsOf } from "../catalog/auto-restore.ts";
+import { checkForBackup } from "../catalog/backup-check.ts";
 import { failureOf } from "../catalog/backup-error.ts";
 import { resolveTarget } from "../catalog/resolve.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";
@@ -34,6 +35,8 @@ export class RestoreCoordinator {
   readonly #task: Task;
   readonly #failure: StageFailure;
   #isRejected = false;
+  /** The row for which the last step has checked for a backup; null if that step did something else. */
+  #checked: RestoreRow | null = null;
 
   constructor(host: RestoreHost) {
     this.#host = host;
@@ -50,7 +53,11 @@ export class RestoreCoordinator {
   }
 
   onRows(): void {
-    if (this.#hasWork) this.#task.wake();
+    if (this.#checked !== null && this.#checked !== this.#host.cluster.restore) {
+      // The administrator's choice takes effect without the backoff of the check.
+      this.#task.resetBackoff();
+      this.#task.retryNow();
+    } else if (this.#hasWork) this.#task.wake();
     // A step without work clears the failure and the backoff.
     else if (this.#task.failures > 0) this.#task.retryNow();
   }
@@ -62,8 +69,16 @@ export class RestoreCoordinator {
   }
 
   async #step(): Promise<StepResult> {
+    const { cluster, restore: source } = this.#host;
+    const row = cluster.restore;
+    this.#checked = null;
     if (!this.#hasWork) return this.#failure.set(null);
-    await (this.#host.cluster.restore?.phase === "resolving" ? this.#offer() : this.#unpin(this.#obsoletePins()));
+    if (row?.phase === "resolving" && row.backupCheck && row.automatic === undefined && source === null) {
+      this.#checked = row;
+      await this.#check(row.backupCheck);
+      return "retry";
+    }
+    await (row?.phase === "resolving" ? this.#offer() : this.#unpin(this.#obsoletePins()));
     this.#failure.set(null);
     return "retry";
   }
@@ -75,6 +90,20 @@ export class RestoreCoordinator {
     const name = restorePinName(session.clusterId);
     const { point, isInOwnStore } = cluster.restore;
     return [...pins, { name, point, store: isInOwnStore ? store : (restore?.store ?? null) }];
+  }
+
+  async #check(check: BackupCheck): Promise<void> {
+    const { store, session, logger, cluster, tasks } = this.#host;
+    if (store === null) throw missingStoreError(this.#host);
+    this.#isRejected = false;
+    const found = await checkForBackup(store, check);
+    if (tasks.isStopped || cluster.restore !== this.#checked) return;
+    this.#isRejected = found !== null;
+    if (found === null) session.sendBackup({ type: "nothingToRestore", location: store.location });
+    else if (found.clusterId !== this.#failure.current?.clusterId) {
+      logger.warn("found a backup of this cluster's name; waiting for a restore", { why: found.message });
+    }
+    this.#failure.set(found);
   }
 
   /** Null if the cluster's own object store has no backup to restore. */

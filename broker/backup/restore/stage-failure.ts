@@ -1,4 +1,4 @@
-import type { Problem } from "#contract/backup.ts";
+import type { RestoreFailure } from "#contract/restore.ts";
 import { RepeatedReports } from "../../tasks/repeated-reports.ts";
 import type { RestoreHost } from "./restore-host.ts";
 
@@ -6,8 +6,8 @@ export const REPORT_AGAIN_MS = 1000;
 
 /** Why a stage of a restore fails on this broker. It is reported to the controller until it is cleared. */
 export class StageFailure {
-  readonly #reports: RepeatedReports<this, Problem>;
-  #current: Problem | null = null;
+  readonly #reports: RepeatedReports<this, RestoreFailure>;
+  #current: RestoreFailure | null = null;
 
   constructor({ tasks, session }: RestoreHost, stage: "resolve" | "load") {
     this.#reports = new RepeatedReports(tasks, {
@@ -18,11 +18,11 @@ export class StageFailure {
     });
   }
 
-  get current(): Problem | null {
+  get current(): RestoreFailure | null {
     return this.#current;
   }
 
-  set(failure: Problem | null): void {
+  set(failure: RestoreFailure | null): void {
     this.#current = failure;
     this.#reports.update([this]);
   }

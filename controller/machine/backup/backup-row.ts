@@ -30,7 +30,9 @@ export function withNewBackupGeneration(state: State, row: BackupRow): BackupRow
 /** The location that backup can use now, or why it has to wait. Fenced brokers count, because they may come back. */
 export function backupLocation(state: State): string | BackupProblem {
   // The restore points of an empty cluster would be taken for the newest of a descendant.
-  if (isPending(state.restore)) return { reason: "WaitingForRestore", message: "backup starts after the restore" };
+  if (isPending(state.restore)) {
+    return { reason: "WaitingForRestore", message: "backup starts once the cluster is restored or starts empty" };
+  }
   if (state.brokers.size === 0) return { reason: "WaitingForBrokers", message: "no broker has registered yet" };
   const old = [...state.brokers.values()].find((broker) => !can(broker, BACKUP));
   if (old !== undefined) {

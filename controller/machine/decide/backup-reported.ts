@@ -1,6 +1,6 @@
 import { type BrokerId, partitionKey } from "#base/ids.ts";
 import type { RestoreLoaded } from "#contract/backup-control.ts";
-import { restorePinName } from "#contract/restore.ts";
+import { isPending, restorePinName } from "#contract/restore.ts";
 import { apply } from "../apply.ts";
 import { cancelledPurges, inheritedGenerations } from "../backup/abandoned-backup.ts";
 import { withNewBackupGeneration } from "../backup/backup-row.ts";
@@ -29,8 +29,9 @@ export function decideBackupReported(state: State, event: Extract<Event, { kind:
 
 function afterEmptySearch(state: State, searched: string): Change[] {
   const { restore, location = searched } = state.backupOptions;
-  const isCurrent = restore?.automatic === "only" && location === searched && importObstacle(state) === null;
-  return isCurrent ? emptyStart(state) : [];
+  if (!isPending(state.restore) || location !== searched || importObstacle(state) !== null) return [];
+  const isAutomatic = restore?.automatic === "only" && state.restore.automatic !== undefined;
+  return isAutomatic || restore?.backupCheck !== undefined ? emptyStart(state) : [];
 }
 
 function afterConflict(state: State, nowMs: number): Change[] {

@@ -1,7 +1,7 @@
 import { isPending, type RestoreRow } from "#contract/restore.ts";
 import { applyAll, draftOf } from "../apply.ts";
 import { wantedBackupRow } from "../backup/backup-row.ts";
-import { emptyStart, wantedPendingRow } from "../backup/pending-restore.ts";
+import { emptyStart, isEmptyStartRequested, wantedPendingRow } from "../backup/pending-restore.ts";
 import { type CopiedHistory, endedRestores } from "../backup/restore-end.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
@@ -14,8 +14,7 @@ const NOTHING_COPIED: CopiedHistory = new Map();
  * options and the brokers.
  */
 export function decideBackupReviewed(state: State, copied: CopiedHistory = NOTHING_COPIED): Decision {
-  const cancelled = state.backupOptions.restore === null ? emptyStart(state) : [];
-  if (cancelled.length > 0) return decided(cancelled);
+  if (isEmptyStartRequested(state)) return decided(emptyStart(state));
   const changes: Change[] = endedRestores(state, copied);
   const draft = draftOf(state);
   applyAll(draft, changes);

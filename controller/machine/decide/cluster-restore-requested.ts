@@ -46,6 +46,9 @@ export function decideClusterRestoreRequested(
   }
   const obstacle = importObstacle(state);
   if (obstacle !== null) return respond(kafkaErrors.BROKER_NOT_AVAILABLE, obstacle.message);
+  if (state.backupOptions.restore?.backupCheck !== undefined) {
+    return reject("BackupExists", `the object store has a backup of this name, from cluster ${point.clusterId}`);
+  }
   const { metadata, warnings } = withValidSettings(request.metadata);
   const unsupported = metadata.topics.some(needsMirroring) ? mirroringObstacle(state) : null;
   if (unsupported !== null) return reject("BrokerUnsupported", unsupported);

@@ -6,7 +6,7 @@ import type { ClusterResource } from "../../specs/custom-resources.ts";
 import { canonical } from "../../specs/hash.ts";
 import { objectStoreJson, objectStoreLocationOf } from "../../specs/object-store.ts";
 import { isEnforced, type Protection, protectionOf } from "../../specs/protection.ts";
-import { acceptedRestoreOf, withRestore } from "./plans/restore-plan.ts";
+import { acceptedRestoreOf, ignoredBackupOf, withRestore } from "./plans/restore-plan.ts";
 import { configHashOf, templateOf } from "./plans/stateful-set-plan.ts";
 import { type RunningBrokers, runningProtectionOf } from "./security/running-protection.ts";
 
@@ -36,12 +36,14 @@ function hasOutdatedBrokers(cluster: ClusterResource, { pods, configMap, areBrok
 function restoreOptionsOf(cluster: ClusterResource, observed: BackupObserved): RestoreOptions | null {
   const { backup, replicas, security, restore = acceptedRestoreOf(cluster, observed.configMap) } = cluster.spec;
   const isAutomatic = backup?.autoRestore === true;
-  if (restore === null && !isAutomatic) return null;
+  if (restore === null && backup === undefined) return null;
+  const ignored = ignoredBackupOf(cluster);
   return {
     brokerCount: replicas,
     isSecured: isSecuredThroughout(cluster, observed),
     allowOpen: security === "Open",
     ...(isAutomatic && { automatic: restore === null ? "only" : "withSource" }),
+    ...(restore === null && !isAutomatic && { backupCheck: ignored === undefined ? {} : { ignored } }),
     ...(hasOutdatedBrokers(withRestore(cluster, restore), observed) && { hasOutdatedBrokers: true }),
   };
 }

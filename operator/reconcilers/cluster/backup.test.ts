@@ -30,7 +30,8 @@ test("backup is turned on, changed and turned off without a restart, and leaves 
   expect([world.control.options.backup?.settings, ready(world)]).toEqual([null, undefined]);
   world.edit({ backup: {} });
   await world.pass(500);
-  const named = { name: "shop", namespace: "apps", location: "s3://history/kafka", restore: null };
+  const restore = { brokerCount: 3, isSecured: false, allowOpen: false, backupCheck: {} };
+  const named = { name: "shop", namespace: "apps", location: "s3://history/kafka", restore };
   expect(world.control.options.backup).toEqual({ ...named, settings: DEFAULT_BACKUP_SETTINGS });
   world.edit({ backup: { window: "7d", interval: "500ms" } });
   report(world, {});

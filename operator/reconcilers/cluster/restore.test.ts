@@ -253,3 +253,43 @@ test("Topics and Users wait for the restore, and then adopt what it has created 
     "new 1",
   ]);
 });
+
+async function waitingFor(failure: RestoreStatus["failure"]): Promise<World> {
+  const world = new World();
+  world.kubernetes.put(clusterObject({ objectStore: RESTORE.source, backup: {} }));
+  await world.pass(1000);
+  world.control.set({ condition: "active", brokers: [0, 1, 2].map((id) => brokerWith(id)) });
+  await report(world, { failure });
+  return world;
+}
+
+const BACKUP_EXISTS = { reason: "BackupExists", message: "there is a backup", clusterId: "old" };
+
+test("a new Cluster with a backup of its name is stalled, and names both choices and a wrong value", async () => {
+  const world = await waitingFor(BACKUP_EXISTS);
+  expect([stateOf(world, "Ready"), stateOf(world, "Stalled")]).toEqual(["False BackupExists", "True BackupExists"]);
+  expect(world.condition("Ready")?.message).toMatch(/autoRestore: true, or spec.restore.*ignore-backup=old\. Cause/);
+  world.edit({}, { "tidemark.dev/ignore-backup": "true" });
+  await world.pass(500);
+  expect(world.condition("Ready")?.message).toContain('value "true" does not apply');
+  expect(world.control.options.backup?.restore?.backupCheck).toEqual({ ignored: "true" });
+});
+
+test("a new Cluster whose store cannot be read is told to ignore backups by its own id", async () => {
+  const world = await waitingFor({ reason: "AccessDenied", message: "denied" });
+  const { clusterId } = world.control.status();
+  expect(world.condition("Stalled")?.message).toContain(`ignore-backup=${clusterId}. Cause: denied.`);
+});
+
+test.each([
+  [{ backup: { autoRestore: true } }, 0],
+  [{ restore: RESTORE }, 3],
+])("a waiting Cluster accepts %j in place", async (choice, restartCount) => {
+  const world = await waitingFor(BACKUP_EXISTS);
+  world.edit(choice);
+  await report(world, {});
+  await world.pass(10_000);
+  const { backupCheck, hasOutdatedBrokers } = world.control.options.backup!.restore!;
+  expect([backupCheck, hasOutdatedBrokers, restarts(world)]).toEqual([undefined, undefined, restartCount]);
+  expect(stateOf(world, "Stalled")).toBe("False Resolving");
+});

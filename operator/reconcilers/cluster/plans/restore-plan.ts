@@ -6,6 +6,7 @@ import type { Schema } from "../../../resources/schema.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import {
   ACCEPTED_RESTORE_ANNOTATION,
+  IGNORE_BACKUP_ANNOTATION,
   RESTORED_FROM_ANNOTATION,
   RESUME_RETENTION_ANNOTATION,
 } from "../../../specs/naming.ts";
@@ -42,6 +43,12 @@ export function keptRestoreOf({ cluster, configMap, status }: Omit<RestoreInput,
 
 export const withRestore = (cluster: ClusterResource, restore: RestoreSpec | null): ClusterResource =>
   restore === null ? cluster : { ...cluster, spec: { ...cluster.spec, restore } };
+
+const CLUSTER_ID_LENGTH_MAX = 128;
+
+/** The value names a cluster, so an annotation that stays in a manifest does not ignore the next cluster's backup. */
+export const ignoredBackupOf = ({ metadata }: ClusterResource): string | undefined =>
+  metadata.annotations?.[IGNORE_BACKUP_ANNOTATION]?.slice(0, CLUSTER_ID_LENGTH_MAX);
 
 export const HAS_DATA_NEXT_STEP =
   "To use that data, remove spec.restore. To restore, choose another name, or delete the Cluster and then its PVCs " +

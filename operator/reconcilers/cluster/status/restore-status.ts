@@ -3,7 +3,7 @@ import { type ClusterOverview, listNames } from "../../../ports/cluster-overview
 import { objectKey, objectNameOf } from "../../../ports/kubernetes.ts";
 import type { RestoreStatusField } from "../../../resources/restore.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
-import { RESUME_RETENTION_ANNOTATION } from "../../../specs/naming.ts";
+import { IGNORE_BACKUP_ANNOTATION, RESUME_RETENTION_ANNOTATION } from "../../../specs/naming.ts";
 import {
   type ConditionState,
   condition,
@@ -13,7 +13,13 @@ import {
   reportedCondition,
 } from "../../conditions.ts";
 import { timestamp } from "../../../resources/timestamp.ts";
-import { HAS_DATA_NEXT_STEP, otherRestoreHold, type RestoreInput } from "../plans/restore-plan.ts";
+import {
+  acceptedRestoreOf,
+  HAS_DATA_NEXT_STEP,
+  ignoredBackupOf,
+  otherRestoreHold,
+  type RestoreInput,
+} from "../plans/restore-plan.ts";
 
 const NAMES_MAX = 3;
 const MEBIBYTE = 2 ** 20;
@@ -73,6 +79,27 @@ function progressOf(restore: RestoreStatus): ConditionState {
   return condition("True", "Completed", "The restore is complete; the cluster no longer depends on its source.");
 }
 
+/** Null unless the Cluster requests no restore, and the search for a backup of its name keeps it from starting. */
+function awaitedChoiceOf({ cluster, configMap, status }: RestoreInput): ConditionState | null {
+  const { backup, restore = acceptedRestoreOf(cluster, configMap) } = cluster.spec;
+  if (backup === undefined || backup.autoRestore === true || restore !== null) return null;
+  if (status?.restore?.phase !== "Pending") return null;
+  const { failure, waiting } = status.restore;
+  const problem = failure ?? (waiting?.reason === "BrokerUnsupported" ? waiting : null);
+  if (problem === null) return null;
+  const value = failure?.clusterId ?? status.clusterId;
+  const ignored = ignoredBackupOf(cluster) ?? value;
+  const parts = [
+    "The new Cluster waits, so that it does not start without the records of a backup.",
+    "To restore, set spec.backup.autoRestore: true, or spec.restore.",
+    `To start empty, annotate the Cluster with ${IGNORE_BACKUP_ANNOTATION}=${value}.`,
+    ...(ignored === value ? [] : [`The annotation's value ${JSON.stringify(ignored)} does not apply.`]),
+    // The cause comes last, because a long message is truncated.
+    `Cause: ${problem.message}`,
+  ];
+  return reportedCondition("False", { reason: problem.reason, message: sentence(parts.join(" ")) });
+}
+
 /** The condition `Restored`; null if nothing is or was restored. */
 export function restoredOf(input: RestoreInput): ConditionState | null {
   const { cluster, status } = input;
@@ -85,7 +112,7 @@ export function restoredOf(input: RestoreInput): ConditionState | null {
     return condition("False", "Starting", "The controller has not begun the restore yet.");
   }
   if (restore === undefined) return null;
-  const state = progressOf(restore);
+  const state = awaitedChoiceOf(input) ?? progressOf(restore);
   const parts = [state.message, dependenceOf(restore, cluster), restore.source && originOf(restore.source)];
   return { ...state, message: parts.filter((part) => part !== null).join(" ") };
 }

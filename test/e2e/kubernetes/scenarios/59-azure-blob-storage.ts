@@ -75,6 +75,8 @@ async function destroyAndRestore(context: Context, azure: Azure): Promise<number
   const isGone = async (): Promise<boolean> => (await kube.namespace(CLUSTER.namespace)) === null;
   await until("the namespace is gone", isGone, { limitMs: LIMIT_MS, stepMs: 500 });
 
+  await apply(kube, azure, { backup });
+  await kube.condition("Cluster", CLUSTER, { type: "Stalled", reason: "BackupExists", limitMs: LIMIT_MS });
   await apply(kube, azure, { backup: { ...backup, autoRestore: true } });
   for (const type of ["Ready", "Restored", "BackupReady", "FullyReplicated"]) await untilTrue(kube, type);
   await until("the bootstrap Service has endpoints", () => context.partitions(TOPIC, CLUSTER));
