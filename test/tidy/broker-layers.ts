@@ -269,6 +269,8 @@ export const broker: readonly Layer[] = [
       contract,
       "common/adapters/express-router",
       "common/protocol",
+      // It compares JSON values as `tidemark produce` does.
+      "common/schemas/json-text",
       "broker/groups/coordinator",
       "broker/context/context",
       "broker/peers",

@@ -35,7 +35,7 @@ export class SerializedJson {
 export class LargeJson {
   readonly isArray: boolean;
   /** From its opening to its closing bracket. */
-  readonly #text: string;
+  readonly text: string;
   readonly #depth: number;
 
   /** Parses `text` as `parseExact` does, unless it is a large array or object. */
@@ -48,7 +48,7 @@ export class LargeJson {
 
   private constructor(text: string, depth: number) {
     this.isArray = text.charCodeAt(0) === ARRAY_START;
-    this.#text = text;
+    this.text = text;
     this.#depth = depth;
     if (!text.endsWith(this.isArray ? "]" : "}")) throw new SyntaxError("an array or object is not closed");
     if (depth > LARGE_DEPTH_MAX) throw new SyntaxError(`large values are nested more than ${LARGE_DEPTH_MAX} deep`);
@@ -56,7 +56,7 @@ export class LargeJson {
 
   /** The members in their order. Null stands between steps. */
   *pieces(): Generator<Piece | null> {
-    const text = this.#text;
+    const text = this.text;
     const end = text.length - 1;
     const scan = new MemberScan(text);
     let from = 1;
@@ -131,15 +131,15 @@ export class LargeJson {
   }
 
   #parsed(from: number, to: number): Piece {
-    const members = this.#text.slice(from, to);
+    const members = this.text.slice(from, to);
     // Between two commas JSON requires a member, but a piece without one would parse.
-    const isWhole = from === 1 && to === this.#text.length - 1;
+    const isWhole = from === 1 && to === this.text.length - 1;
     if (!isWhole && isBlank(members)) throw new SyntaxError("a comma is not followed by a value");
     return { kind: "parsed", members: parseExact(this.isArray ? `[${members}]` : `{${members}}`) as object };
   }
 
   #single(start: number, { at, colonAt }: MemberScan): Piece {
-    const text = this.#text;
+    const text = this.text;
     const keyText = this.isArray ? '""' : withoutSpace(text.slice(start, Math.max(start, colonAt)));
     if (!keyText.startsWith('"')) throw new SyntaxError("an object member has no name");
     const key = JSON.parse(keyText) as string;

@@ -212,14 +212,17 @@ const lineSchema = object(
   {
     partition: { type: ["integer", "null"], minimum: 0 },
     offset: integer,
-    timestamp: { type: ["integer", "null"], minimum: 0 },
+    timestamp: { type: ["integer", "null"], minimum: -1 },
     key: {},
     key_text: { type: "string" },
     key_base64: base64,
     value: {},
     value_text: { type: "string" },
     value_base64: base64,
-    headers: { type: "array", items: object({ key: { type: "string" }, value: text, value_base64: base64 }, ["key"]) },
+    headers: {
+      type: "array",
+      items: object({ key: { type: "string" }, key_base64: base64, value: text, value_base64: base64 }, ["key"]),
+    },
   },
   [],
 );

@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import type { Offset, TimestampMs } from "../../base/ids.ts";
 import { decompress } from "./compression.ts";
 import { MalformedError } from "../malformed.ts";
@@ -18,6 +19,8 @@ const HEADERS_MAX = 50_000;
 
 export interface RecordHeader {
   readonly key: string;
+  /** Present only if the stored key is not valid UTF-8, so that `key` has lost bytes. */
+  readonly keyBytes?: Uint8Array;
   readonly value: Uint8Array | null;
 }
 
@@ -81,7 +84,8 @@ function readHeaders(reader: Reader): readonly RecordHeader[] {
   for (let index = 0; index < count; index++) {
     const key = readBytes(reader);
     if (key === null) throw new MalformedError("record header without a key");
-    headers.push({ key: Buffer.from(key).toString("utf8"), value: readBytes(reader) });
+    const header = { key: Buffer.from(key).toString("utf8"), value: readBytes(reader) };
+    headers.push(header.key.includes("\uFFFD") && !isUtf8(key) ? { ...header, keyBytes: key } : header);
   }
   return headers;
 }

@@ -23,7 +23,11 @@ import { recordOfLine } from "./record-line.ts";
 import { RecordRouter } from "./record-router.ts";
 import { type Holding, OVER_BUDGET } from "../http-memory.ts";
 
-export const LINE_BYTES_MAX = 2 * 1024 * 1024;
+/**
+ * Fits the line of any record of the default maximum size, 1 MiB. JSON with its base64 form takes 2.4 MiB. A control
+ * character takes six bytes as an escape, and the fields of 50,000 headers take up to 2 MiB.
+ */
+export const LINE_BYTES_MAX = 9 * 1024 * 1024;
 /** So many records, or bytes of them, are sent to the leaders at once. */
 const GATHERED_RECORDS_MAX = 1000;
 const GATHERED_BYTES_MAX = 512 * 1024;

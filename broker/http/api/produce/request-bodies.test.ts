@@ -164,7 +164,7 @@ describe("a line", () => {
     ['{"value":1,"value_text":"a"}', "has value and value_text: specify only one of them"],
     ['{"value":1,"key_base64":"*"}', "key_base64 contains invalid base64 encoding"],
     ['{"value_text":1}', "value_text must be a string"],
-    ['{"value":1,"timestamp":-1}', "timestamp must be milliseconds since 1970"],
+    ['{"value":1,"timestamp":-2}', "timestamp must be milliseconds since 1970"],
     ['{"value":1,"timestamp":1e300}', "timestamp must be milliseconds since 1970"],
     ['{"value":1,"headers":[{"value":"x"}]}', "each header must be an object with the strings key"],
     ['{"value":1,"headers":{}}', "headers must be a list"],

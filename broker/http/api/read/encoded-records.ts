@@ -203,7 +203,7 @@ class Encoder {
 
 function recordBytesOf({ key, value, headers }: OpenedRecord): number {
   let bytes = (key?.length ?? 0) + (value?.length ?? 0);
-  // A header's key has no base64 form, and each of its characters may take six as an escape.
+  // A header's key is always sent as text, and each of its characters may take six as an escape.
   for (const header of headers) bytes += 6 * header.key.length + (header.value?.length ?? 0);
   return bytes;
 }

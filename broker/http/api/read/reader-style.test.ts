@@ -55,7 +55,7 @@ describe("encoded records", () => {
 
   test("have blanks instead of line ends within JSON", async () => {
     const made = await encoded(batchAt(10, ['{"a":\r\n1,\n"b":"c"}']));
-    expect(made.lines.toString()).toContain('"value":{"a": 1, "b":"c"}}\n');
+    expect(made.lines.toString()).toContain('"value":{"a": 1, "b":"c"},"value_base64":');
   });
 
   test("come from a batch that is too large to decompress in the event loop", async () => {

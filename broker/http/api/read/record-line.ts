@@ -1,8 +1,7 @@
 import { isUtf8 } from "node:buffer";
-import { parseJson } from "#base/shape.ts";
 import { mapInSteps } from "#base/time-slices.ts";
 import type { OpenedRecord, RecordHeader } from "#protocol/records/record-batch-records.ts";
-import { isSyntaxError, LargeJson } from "../large-json.ts";
+import { kindOf, largeKindOf, type TextKind } from "../line-json.ts";
 import type { Format } from "../media-types.ts";
 
 /** Above this size, text with control characters is sent as base64: each would take six bytes as an escape. */
@@ -13,11 +12,12 @@ const CONTROL = /[\0-\x08\x0b\x0e-\x1f]/;
 /**
  * Writes a record as one line of JSON, without its line feed: partition, offset, timestamp (milliseconds since 1970),
  * key, value, and headers if there are any. A value that does not fit the format has another name: `value_text` for
- * text that is no JSON, `value_base64` for bytes that are no text. The same holds for keys.
+ * text that is no JSON, `value_base64` for bytes that are no text. JSON that a produce request would store as other
+ * bytes has both `value` and `value_base64`. The same holds for keys.
  */
 export const lineOf = (record: OpenedRecord, partition: number, format: Format): string =>
   joinLine(record, partition, {
-    fields: `${fieldOf("key", record.key, format, isJson)},${fieldOf("value", record.value, format, isJson)}`,
+    fields: `${fieldOf("key", record.key, format, kindOf)},${fieldOf("value", record.value, format, kindOf)}`,
     headers: record.headers.map((header) => headerOf(header, false)),
   });
 
@@ -26,8 +26,9 @@ export function* largeLineOf(record: OpenedRecord, partition: number, format: Fo
   const fields: string[] = [];
   for (const name of ["key", "value"] as const) {
     const bytes = record[name];
-    const isValid = bytes !== null && format === "json" && (yield* isLargeJson(asBuffer(bytes).toString("utf8")));
-    fields.push(fieldOf(name, bytes, format, () => isValid));
+    const mayBeJson = bytes !== null && format === "json" && isUtf8(bytes);
+    const kind = mayBeJson ? yield* largeKindOf(asBuffer(bytes).toString("utf8")) : "text";
+    fields.push(fieldOf(name, bytes, format, (): TextKind => kind));
     yield;
   }
   const isLarge = record.headers.reduce((sum, { value }) => sum + (value?.length ?? 0), 0) > ESCAPED_BYTES_MAX;
@@ -44,14 +45,21 @@ function joinLine(
   return `{"partition":${partition},"offset":${offset},"timestamp":${timestamp},${fields}${shown}}`;
 }
 
-function fieldOf(name: "key" | "value", bytes: Uint8Array | null, format: Format, isValid: typeof isJson): string {
+function fieldOf(name: "key" | "value", bytes: Uint8Array | null, format: Format, classify: typeof kindOf): string {
   if (bytes === null) return `"${name}":null`;
   const buffer = asBuffer(bytes);
   if (format === "binary") return `"${name}":"${buffer.toString("base64")}"`;
   const text = textOf(buffer, buffer.length > ESCAPED_BYTES_MAX);
   if (text === null) return `"${name}_base64":"${buffer.toString("base64")}"`;
   if (format === "text") return `"${name}":${JSON.stringify(text)}`;
-  return isValid(text) ? `"${name}":${onOneLine(text)}` : `"${name}_text":${JSON.stringify(text)}`;
+  switch (classify(text)) {
+    case "exact":
+      return `"${name}":${text}`;
+    case "inexact":
+      return `"${name}":${onOneLine(text)},"${name}_base64":"${buffer.toString("base64")}"`;
+    case "text":
+      return `"${name}_text":${JSON.stringify(text)}`;
+  }
 }
 
 const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -63,30 +71,12 @@ function textOf(buffer: Buffer, isLarge: boolean): string | null {
   return isLarge && CONTROL.test(text) ? null : text;
 }
 
-function* isLargeJson(text: string): Generator<void, boolean> {
-  try {
-    const parsed = LargeJson.parse(text);
-    if (parsed instanceof LargeJson) yield* parsed.validate();
-    return true;
-  } catch (error) {
-    if (!isSyntaxError(error)) throw error;
-    return false;
-  }
-}
-
-/** How JSON texts begin. Most other texts fail this test, which costs much less than an exception of `JSON.parse`. */
-const JSON_START = /^[\s]*[{["\-0-9tfn]/;
-
-function isJson(text: string): boolean {
-  if (!JSON_START.test(text)) return false;
-  return parseJson(text) !== undefined;
-}
-
 /** In valid JSON, line feeds stand between tokens only, where a blank means the same. */
 const onOneLine = (json: string): string => (/[\r\n]/.test(json) ? json.replaceAll(/[\r\n]+/g, " ") : json);
 
-function headerOf({ key, value }: RecordHeader, isLarge: boolean): string {
-  const name = `{"key":${JSON.stringify(key)},`;
+function headerOf({ key, keyBytes, value }: RecordHeader, isLarge: boolean): string {
+  const exact = keyBytes === undefined ? "" : `"key_base64":"${asBuffer(keyBytes).toString("base64")}",`;
+  const name = `{"key":${JSON.stringify(key)},${exact}`;
   if (value === null) return `${name}"value":null}`;
   const text = textOf(asBuffer(value), isLarge);
   if (text === null) return `${name}"value_base64":"${asBuffer(value).toString("base64")}"}`;
