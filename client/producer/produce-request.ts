@@ -6,19 +6,12 @@ import type { Connection } from "../network/connection.ts";
 import type { NewRecord } from "./new-record.ts";
 import type { Part } from "./shared-requests.ts";
 
-/** A timestamp is stored as a delta to the batch's first timestamp. Some clients read only 32 bits of it. */
-const DISTANCE_MS_MAX = 2 ** 31 - 1;
-
 /** The records in their order: in one batch, unless their times lie far apart. Those without a time get `nowMs`. */
 export function writeBatches(records: readonly NewRecord[], nowMs: number): RecordBatchWriter[] {
   const batches: RecordBatchWriter[] = [];
-  let firstMs = 0;
   for (const { key, value, headers, timestampMs } of records) {
     const timestamp = timestampMs ?? nowMs;
-    if (batches.length === 0 || Math.abs(timestamp - firstMs) > DISTANCE_MS_MAX) {
-      batches.push(new RecordBatchWriter());
-      firstMs = timestamp;
-    }
+    if (batches.at(-1)?.fitsTimestamp(timestamp) !== true) batches.push(new RecordBatchWriter());
     batches.at(-1)!.add({ key, value, timestamp, headers: headers.map(([name, of]) => ({ key: name, value: of })) });
   }
   return batches;

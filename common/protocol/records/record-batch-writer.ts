@@ -33,6 +33,8 @@ export interface BatchOptions {
 const RECORD_OVERHEAD_BYTES_MAX = 1 + 5 + 10 + 5 + 5 + 5 + 5;
 const HEADER_OVERHEAD_BYTES_MAX = 10;
 const FIRST_CAPACITY_BYTES = 1024;
+/** A timestamp is stored as a delta to the batch's first timestamp. Some clients read only 32 bits of it. */
+const TIMESTAMP_DELTA_MS_MAX = 2 ** 31 - 1;
 
 /** The most bytes that a record takes in a batch. */
 export function recordBytesMax({ key, value, headers }: WrittenRecord): number {
@@ -58,6 +60,11 @@ export class RecordBatchWriter {
   /** Size of the batch as it stands, uncompressed. */
   get sizeBytes(): number {
     return BATCH_HEADER_BYTES + this.#records.sizeBytes;
+  }
+
+  /** Whether every client reads this timestamp correctly if its record is added to this batch. */
+  fitsTimestamp(timestamp: number): boolean {
+    return this.#count === 0 || Math.abs(timestamp - this.#baseTimestamp) <= TIMESTAMP_DELTA_MS_MAX;
   }
 
   add(record: WrittenRecord): void {

@@ -40,7 +40,7 @@ export class RecordAccumulator {
   }
 
   add(partition: number, record: WrittenRecord): void {
-    const batch = this.#batchFor(partition, recordBytesMax(record));
+    const batch = this.#batchFor(partition, record);
     this.#partitions.push(partition);
     this.#batchOf.push(batch);
     this.#indexes.push(batch.count);
@@ -56,14 +56,15 @@ export class RecordAccumulator {
     }
   }
 
-  #batchFor(partition: number, recordBytes: number): RecordBatchWriter {
+  #batchFor(partition: number, record: WrittenRecord): RecordBatchWriter {
     let batches = this.#batches.get(partition);
     if (batches === undefined) {
       batches = [];
       this.#batches.set(partition, batches);
     }
     const last = batches.at(-1);
-    if (last !== undefined && last.sizeBytes + recordBytes <= this.#batchBytesMax) return last;
+    const hasRoom = last !== undefined && last.sizeBytes + recordBytesMax(record) <= this.#batchBytesMax;
+    if (hasRoom && last.fitsTimestamp(record.timestamp)) return last;
     const fresh = new RecordBatchWriter();
     batches.push(fresh);
     return fresh;
