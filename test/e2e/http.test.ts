@@ -217,10 +217,12 @@ describe("the HTTP API of a cluster", () => {
     const topic = await newTopic(1);
     const url = `${urls[0]}/topics/${topic}`;
     await produce(url, numbered(10));
-    expect(valuesOf(await lines(`${url}/records?group=over-http&limit=4`))).toEqual([0, 1, 2, 3]);
+    expect(valuesOf(await lines(`${url}/records?group=over-http&commit=sent&limit=4`))).toEqual([0, 1, 2, 3]);
     const other = `${urls[1]}/topics/${topic}`;
-    expect(valuesOf(await lines(`${other}/records?group=over-http`))).toEqual([4, 5, 6, 7, 8, 9]);
-    expect(valuesOf(await lines(`${other}/records?group=over-http`))).toEqual([]);
+    expect(valuesOf(await lines(`${other}/records?group=over-http&commit=confirmed`))).toEqual([4, 5, 6, 7, 8, 9]);
+    const confirmation = '{"offsets":[{"partition":0,"next_offset":10}]}';
+    expect((await post(`${urls[2]}/topics/${topic}/groups/over-http/offsets`, confirmation)).status).toBe(200);
+    expect(valuesOf(await lines(`${other}/records?group=over-http&commit=confirmed`))).toEqual([]);
     const run = site.run(["groups", "show", "over-http", "--data", site.folder]);
     expect(await run.exit()).toBe(0);
     expect(run.out).toMatch(new RegExp(`^${topic} +0 +10 +10 +0 `, "m"));
@@ -313,8 +315,9 @@ describe("what cannot be done over HTTP", () => {
     const joined = new Promise<void>((resolve) => consumer.on("consumer.group_join", () => resolve()));
     await consumer.run({ eachMessage: async () => {} });
     await joined;
-    const refused = await get(`${urls[0]}/topics/${topic}/records?group=own`);
+    const refused = await get(`${urls[0]}/topics/${topic}/records?group=own&commit=confirmed`);
     expect(refused).toMatchObject({ status: 409, body: { error_code: 409 } });
+    expect((await post(`${urls[0]}/topics/${topic}/groups/own/offsets`, '{"last_event_id":"0"}')).status).toBe(409);
     await consumer.disconnect();
   });
 

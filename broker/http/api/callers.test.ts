@@ -216,6 +216,7 @@ describe("a user", () => {
     allow("READ", "TOPIC", "orders");
     expect(await statusOf("alice", "/topics/orders/records")).toBe(200);
     expect(await statusOf("alice", "/topics/orders/records?group=billing")).toBe(403);
+    expect(await statusOf("alice", "/topics/orders/groups/billing/offsets", post)).toBe(403);
   });
 
   test("is told so when its right is withdrawn while it reads, or when its password is another", async () => {

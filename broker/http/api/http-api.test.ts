@@ -260,7 +260,7 @@ describe("a reader", () => {
     const [offsets] = world.broker.addTopic({ name: OFFSETS_TOPIC, id: 2 });
     world.broker.context.groups.refresh();
     const read = async (): Promise<string> => {
-      const client = world.open("/topics/orders/records?group=g");
+      const client = world.open("/topics/orders/records?group=g&commit=sent");
       await world.until(() => {
         offsets!.commit();
         return client.text.endsWith("0\r\n\r\n");
@@ -288,6 +288,132 @@ describe("a reader", () => {
     world.append("1");
     await world.until(() => client.text.includes('"value":1}'));
     expect(client.text).not.toContain("error");
+  });
+});
+
+describe("a reader's group", () => {
+  const RECORDS = "/topics/orders/records?group=g";
+  const CONFIRMED = `${RECORDS}&commit=confirmed`;
+  const EVENTS = "/topics/orders/events?group=g";
+  let offsetsLog: FakeReplica;
+
+  beforeEach(() => {
+    offsetsLog = world.broker.addTopic({ name: OFFSETS_TOPIC, id: 2 })[0]!;
+    world.broker.context.groups.refresh();
+    world.append("0", "1", "2");
+  });
+
+  const until = (condition: () => boolean, stepMs?: number): Promise<void> =>
+    world.until(() => (offsetsLog.commit(), condition()), stepMs);
+
+  async function ask(path: string, headers: Record<string, string> = {}, body?: unknown) {
+    let isDone = false;
+    const sent = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
+    const answer = fetch(`${world.url}${path}`, { ...sent, headers: { ...headers, connection: "close" } })
+      .then(async (response) => ({ status: response.status, text: await response.text() }))
+      .finally(() => (isDone = true));
+    await until(() => isDone, 1);
+    return answer;
+  }
+
+  const valuesAt = async (path: string, headers?: Record<string, string>): Promise<number[]> =>
+    Array.from((await ask(path, headers)).text.matchAll(/"value":(\d+)/g), ([, value]) => Number(value));
+  const commit = (body: unknown) =>
+    ask("/topics/orders/groups/g/offsets", { "content-type": "application/json" }, body);
+  const at = (offset: number) => ({ offsets: [{ partition: 0, next_offset: offset }] });
+
+  test.each([
+    [RECORDS, {}, /commit=confirmed.*commit=sent/],
+    [`${RECORDS}&commit=auto`, {}, /commit=confirmed.*commit=sent/],
+    [EVENTS, { "tidemark-commit": "auto" }, /commit=confirmed.*commit=sent/],
+    [CONFIRMED, { "tidemark-commit": "sent" }, /differ/],
+    ["/topics/orders/records?commit=sent", {}, /commit requires group/],
+  ])("is rejected at %s with the headers %j", async (path, headers, why) => {
+    expect(await ask(path, headers)).toEqual({ status: 400, text: expect.stringMatching(why) });
+  });
+
+  test("commits what was sent if the header says so, and the header alone needs no group", async () => {
+    const headers = { "tidemark-commit": "sent" };
+    expect(await valuesAt(`${RECORDS}&limit=1`, headers)).toEqual([0]);
+    expect(await valuesAt(RECORDS, headers)).toEqual([1, 2]);
+    expect(await valuesAt("/topics/orders/records", headers)).toEqual([0, 1, 2]);
+  });
+
+  test("gets records again until a commit request confirms them", async () => {
+    expect(await valuesAt(CONFIRMED)).toEqual([0, 1, 2]);
+    expect(await valuesAt(RECORDS, { "tidemark-commit": "confirmed" })).toEqual([0, 1, 2]);
+    expect(await commit(at(1))).toEqual({ status: 200, text: JSON.stringify(at(1)) });
+    expect(await valuesAt(CONFIRMED)).toEqual([1, 2]);
+    await commit({ last_event_id: "2" });
+    expect(await valuesAt(CONFIRMED)).toEqual([2]);
+    await commit({ last_event_id: "0:3" });
+    expect(await valuesAt(CONFIRMED)).toEqual([]);
+  });
+
+  test("commits the start of an event stream at once, and then only a Last-Event-ID", async () => {
+    const client = world.open(EVENTS);
+    await until(() => client.text.includes("id: 3"));
+    world.append("3", "4");
+    await until(() => client.text.endsWith("}\n\n:\n\n"), 500);
+    expect(await valuesAt(CONFIRMED)).toEqual([3, 4]);
+    expect(await valuesAt(`${EVENTS}&limit=1`, { "last-event-id": "4" })).toEqual([4]);
+    expect(await valuesAt(CONFIRMED)).toEqual([4]);
+  });
+
+  test("is started by from, but not moved by it", async () => {
+    await ask(`${CONFIRMED}&partition=0&from=1`);
+    await ask(`${CONFIRMED}&from=end`);
+    expect(await valuesAt(CONFIRMED)).toEqual([1, 2]);
+  });
+
+  test("is not moved by an event id beyond the end", async () => {
+    await commit(at(1));
+    const client = world.open(`${EVENTS}&last_event_id=9`);
+    await until(() => client.text.includes("id: 9"));
+    expect(await valuesAt(CONFIRMED)).toEqual([1, 2]);
+  });
+
+  test("reads events of a partition without an offset from the beginning, once it has started", async () => {
+    const [, added] = world.broker.addTopic({ name: "wide", id: 3, partitions: 2 });
+    await ask("/topics/wide/records?group=g&commit=confirmed&partition=0");
+    added!.append(buildBatch([{ value: "7", timestamp: 1 }]));
+    added!.commit();
+    expect(await valuesAt("/topics/wide/events?group=g&limit=1")).toEqual([7]);
+  });
+
+  test("keeps its offsets from expiring while a stream is open", async () => {
+    const client = world.open(`${CONFIRMED}&follow=true`);
+    await until(() => client.text.includes('"value":2}'));
+    await commit(at(1));
+    const writes = offsetsLog.kept.length;
+    await until(() => offsetsLog.kept.length > writes, 60_000);
+    expect(await valuesAt(CONFIRMED)).toEqual([1, 2]);
+  });
+
+  test("detects a truncation below a confirmed offset", async () => {
+    const lostEpoch = world.replica.leaderEpoch;
+    world.append("9");
+    await commit(at(4));
+    world.replica.kept.pop();
+    world.replica.epochEnds.set(lostEpoch, { epoch: lostEpoch, endOffset: offset(3) });
+    world.replica.leaderEpoch = leaderEpoch(lostEpoch + 1);
+    world.append("3");
+    expect((await ask(CONFIRMED)).text).toMatch(/"from":4,"to":3,"truncated":true.*"value":3}/s);
+  });
+
+  test.each([
+    [at(4), 422, "partition 0 ends at offset 3; committing 4 would skip future records"],
+    [at(-1), 422, "offsets[0] must have only the integers partition and next_offset"],
+    [{ offsets: [{ partition: 0, offset: 1 }] }, 422, "the last processed offset plus 1"],
+    [{ offsets: [...at(1).offsets, ...at(2).offsets] }, 422, "offsets[1] repeats partition 0"],
+    [{ offsets: [...at(1).offsets, { partition: 1, next_offset: 0 }] }, 404, "Partition not found"],
+    [{ offsets: [] }, 422, "the body must be"],
+    [{ ...at(1), last_event_id: "1" }, 422, "the body must be"],
+    [{ last_event_id: "1.1" }, 422, "not an event id of this topic"],
+    [{ last_event_id: "x:1" }, 422, "not an event id of this topic"],
+  ])("commits nothing of %j", async (body, status, why) => {
+    expect(await commit(body)).toEqual({ status, text: expect.stringContaining(why) });
+    expect(await valuesAt(CONFIRMED)).toEqual([0, 1, 2]);
   });
 });
 

@@ -50,6 +50,13 @@ export function ndjsonProblem(headers: BodyHeaders): ApiError | null {
   return NDJSON_TYPES.has(type) ? null : unsupportedMediaType("use application/x-ndjson");
 }
 
+/** Null when the body is JSON without records. */
+export function jsonProblem(headers: BodyHeaders): ApiError | null {
+  const type = plainType(headers);
+  if (typeof type !== "string") return type;
+  return formatsByType.has(type) ? null : unsupportedMediaType("use application/json");
+}
+
 /** Null when the schema registry accepts the body. A body without a type is read as JSON. */
 export function registryBodyProblem(headers: BodyHeaders): ApiError | null {
   const type = plainType(headers);

@@ -47,6 +47,7 @@ const format = inQuery(
   { type: "string", enum: ["json", "text", "binary"], default: "json" },
   "Encoding of keys and values in each line.",
 );
+const commitMode: Json = { type: "string", enum: ["confirmed", "sent"] };
 const reading: readonly Json[] = [
   inQuery(
     "from",
@@ -55,7 +56,14 @@ const reading: readonly Json[] = [
   ),
   inQuery("partition", { type: "integer", minimum: 0 }, "Read only this partition."),
   inQuery("limit", { type: "integer", minimum: 1 }, "Stop after this number of records."),
-  inQuery("group", { type: "string" }, "Start at this group's committed offsets, and commit offsets while reading."),
+  inQuery("group", { type: "string" }, "Start at this group's committed offsets."),
+  inQuery(
+    "commit",
+    commitMode,
+    "What the group commits: what the client confirms, or what the broker has sent. Required with group, except for " +
+      "events, whose default is confirmed.",
+  ),
+  { name: "Tidemark-Commit", in: "header", schema: commitMode, description: "Alternative to commit." },
   format,
 ];
 
@@ -158,6 +166,19 @@ const paths: OpenApiPart["paths"] = {
       },
     },
   },
+  "/topics/{topic}/groups/{group}/offsets": {
+    post: {
+      summary: "Commit a group's offsets, to confirm the records that the client has processed.",
+      parameters: [topic, inPath("group", { type: "string" }, "Group id.")],
+      requestBody: {
+        required: true,
+        content: content("application/json", {
+          oneOf: [ref("GroupOffsets"), object({ last_event_id: { type: "string" } })],
+        }),
+      },
+      responses: { "200": answer("The committed offsets.", ref("GroupOffsets")), default: refused },
+    },
+  },
   "/brokers": {
     get: get("List the ids of the available brokers.", [], answer("The broker ids, in order.", ref("Brokers"))),
   },
@@ -170,6 +191,7 @@ const paths: OpenApiPart["paths"] = {
 };
 
 const integer: Json = { type: "integer" };
+const index: Json = { type: "integer", minimum: 0 };
 const text: Json = { type: ["string", "null"] };
 const base64: Json = {
   type: ["string", "null"],
@@ -251,6 +273,9 @@ const schemas: OpenApiPart["schemas"] = {
   }),
   Partition: partitionSchema,
   Offsets: object({ beginning_offset: integer, end_offset: integer }),
+  GroupOffsets: object({
+    offsets: { type: "array", minItems: 1, items: object({ partition: index, next_offset: index }) },
+  }),
   Brokers: object({ brokers: { type: "array", items: integer } }),
   Error: object({ error_code: integer, message: { type: "string" } }),
 };

@@ -5,6 +5,7 @@ import { listBrokers, listPartitions, listTopics, showOffsets, showPartition, sh
 import { type OpenApiPart, openApiOf } from "./openapi.ts";
 import { produceLines } from "./produce/lines.ts";
 import { produceToPartition, produceToTopic } from "./produce/pages.ts";
+import { commitOffsets } from "./read/commit-request.ts";
 import { streamEvents, streamRecords } from "./read/pages.ts";
 
 export interface Route {
@@ -15,7 +16,7 @@ export interface Route {
   readonly isStream?: true;
   /** The route reveals nothing about the cluster, so it requires no authentication. */
   readonly isForAll?: true;
-  /** The route produces or reads records. */
+  /** The route produces or reads records, or commits a reader's offsets. */
   readonly hasRecords?: true;
   /**
    * The route follows Confluent's Schema Registry: it has that API's media types, ignores unknown query parameters,
@@ -43,6 +44,7 @@ const routes: readonly Route[] = [
   { method: "GET", path: "/topics/{topic}/events", isStream: true, hasRecords: true, page: streamEvents },
   { method: "GET", path: "/topics/{topic}/records", isStream: true, hasRecords: true, page: streamRecords },
   { method: "POST", path: "/topics/{topic}/records", isStream: true, hasRecords: true, page: produceLines },
+  { method: "POST", path: "/topics/{topic}/groups/{group}/offsets", hasRecords: true, page: commitOffsets },
   { method: "GET", path: "/brokers", page: listBrokers },
 ];
 

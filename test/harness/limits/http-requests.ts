@@ -1,6 +1,7 @@
 import { LINE_BYTES_MAX } from "../../../broker/http/api/produce/lines.ts";
 import { RECORDS_MAX } from "../../../broker/http/api/produce/json-records.ts";
 import { BODY_BYTES_MAX } from "../../../broker/http/api/produce/request-body.ts";
+import { COMMIT_BYTES_MAX } from "../../../broker/http/api/read/commit-request.ts";
 import { type Route, routesOf } from "../../../broker/http/api/routes.ts";
 import { type Generated, TOPIC } from "./kafka-requests.ts";
 
@@ -40,13 +41,29 @@ const values: Readonly<Record<string, (bytes: number) => string>> = {
   padding: (bytes) => `"${fill("=", bytes)}A"`,
 };
 
-function bodiesOf({ isStream }: Route): { name: string; type: string; body: () => string }[] {
+/** A line whose two forms differ only at their end, so that the broker compares all members. */
+function twoForms(value: string): string {
+  const edited = value.replace(/0(.)$/, "1$1");
+  return `{"value":${edited},"value_base64":"${Buffer.from(value).toString("base64")}"}\n`;
+}
+
+function bodiesOf({ isStream, path }: Route): { name: string; type: string; body: () => string }[] {
+  if (path.includes("{group}")) {
+    const bytes = COMMIT_BYTES_MAX - 100;
+    return [
+      { name: "empty objects", type: "application/json", body: () => `{"offsets":[${fill("{},", bytes)}0]}` },
+      { name: "event id", type: "application/json", body: () => `{"last_event_id":"${fill("0.", bytes)}0"}` },
+    ];
+  }
   if (isStream === true) {
     const type = "application/x-ndjson";
     const bytes = LINE_BYTES_MAX - 100;
     return [
       ...Object.entries(values).map(([name, value]) => ({ name, type, body: () => `{"value":${value(bytes)}}\n` })),
       { name: "base64", type, body: () => `{"value_base64":${values["padding"]!(bytes)}}\n` },
+      ...["empty objects", "exact numbers", "distinct keys"].map((name) => {
+        return { name: `two forms of ${name}`, type, body: () => twoForms(values[name]!(bytes * 0.4)) };
+      }),
       { name: "headers", type, body: () => `{"value":1,"headers":[${fill('{"key":"","value":""},', bytes)}0]}\n` },
       { name: "empty lines", type, body: () => fill("\n", bytes) },
       { name: "short lines", type, body: () => fill('{"value":1.0}\n', bytes) },
@@ -67,7 +84,7 @@ function bodiesOf({ isStream }: Route): { name: string; type: string; body: () =
 
 function requestsOf(route: Route): Generated[] {
   const { method, path } = route;
-  const target = path.replace("{topic}", TOPIC).replace("{partition}", "0");
+  const target = path.replace("{topic}", TOPIC).replace("{partition}", "0").replace("{group}", "http");
   // A stream of events ends only at a limit.
   const short = route.isStream === true && method === "GET" ? `${target}?from=beginning&limit=1` : target;
   const joiner = short.includes("?") ? "&" : "?";

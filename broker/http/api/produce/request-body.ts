@@ -20,8 +20,9 @@ export interface Body {
 export async function readBody(
   request: IncomingMessage,
   { memory, broker }: { memory: HttpMemory; broker: BrokerContext },
+  bytesMax = BODY_BYTES_MAX,
 ): Promise<Body | ApiError | null> {
-  if (Number(request.headers["content-length"] ?? 0) > BODY_BYTES_MAX) return bodyTooLarge(BODY_BYTES_MAX);
+  if (Number(request.headers["content-length"] ?? 0) > bytesMax) return bodyTooLarge(bytesMax);
   const deadline = broker.deadlines.after(BODY_MS_MAX, () => request.destroy());
   const gathered = new GatheredBytes();
   const holding = memory.hold(request.socket);
@@ -36,7 +37,7 @@ export async function readBody(
     for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
       if (!holding.take(chunk.length)) return refuse(serviceUnavailable(OVER_BUDGET));
       sizeBytes += chunk.length;
-      if (sizeBytes > BODY_BYTES_MAX) return refuse(bodyTooLarge(BODY_BYTES_MAX));
+      if (sizeBytes > bytesMax) return refuse(bodyTooLarge(bytesMax));
       gathered.add(chunk);
     }
   } catch {

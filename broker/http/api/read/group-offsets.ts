@@ -13,7 +13,7 @@ import type { Asked } from "#protocol/question.ts";
 import type { Peers } from "../../../peers/peers.ts";
 import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
 import { offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
-import { badRequest, conflict, KAFKA_ERROR, ApiError, serviceUnavailable } from "../api-error.ts";
+import { badRequest, conflict, isApiError, KAFKA_ERROR, ApiError, serviceUnavailable } from "../api-error.ts";
 import type { FetchPosition } from "./fetches.ts";
 
 const RETRY_MS_MAX = 10_000;
@@ -92,7 +92,23 @@ export class GroupOffsets {
   /** Commits in the background, one commit at a time. A failure is logged, and the next commit makes up for it. */
   commitLater(positions: readonly FetchPosition[]): void {
     if (isDeepStrictEqual(positions, this.#committed) || this.#running !== null) return;
-    this.#running = this.commit(positions).then((refused) => {
+    this.#runInBackground(this.commit(positions));
+  }
+
+  /** Commits the committed offsets again in the background, which restarts their retention time. */
+  renewLater(): void {
+    if (this.#running === null) this.#runInBackground(this.#renew());
+  }
+
+  /** A commit between the two steps is undone, which repeats records but skips none. */
+  async #renew(): Promise<ApiError | null> {
+    const committed = await this.read();
+    if (isApiError(committed)) return committed;
+    return committed.every((position) => position !== null) ? this.commit(committed) : null;
+  }
+
+  #runInBackground(commit: Promise<ApiError | null>): void {
+    this.#running = commit.then((refused) => {
       this.#running = null;
       if (refused === null) return;
       const fields = { group: this.#group, topic: this.#topic.name, why: refused.message };

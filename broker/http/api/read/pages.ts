@@ -7,9 +7,10 @@ import { epochEndsOf, offsetsAt, positionsAt } from "../offsets-at.ts";
 import { badRequest, forbidden, isApiError, type ApiError, serviceUnavailable } from "../api-error.ts";
 import { partitionNamed, topicNamed } from "../topics.ts";
 import type { Caller } from "../callers.ts";
+import { confirmedByEventId, confirmedGroup } from "./confirmed-offsets.ts";
 import type { FetchPosition } from "./fetches.ts";
 import { GroupOffsets } from "./group-offsets.ts";
-import { eventQuery, type ReadQuery, type ReadStart, recordQuery } from "./query.ts";
+import { type CommitMode, commitModeOf, eventQuery, type ReadQuery, type ReadStart, recordQuery } from "./query.ts";
 import type { ReaderPlan, Truncation } from "./reader.ts";
 import { eventStyle, lineStyle, positionsIn, type ReaderPlace } from "./reader-style.ts";
 
@@ -19,6 +20,8 @@ const PARTITIONS_MAX = 100;
 interface Asked {
   readonly topic: TopicRow;
   readonly query: ReadQuery;
+  /** Null without a group. */
+  readonly commit: CommitMode | null;
   readonly isWhole: boolean;
   readonly partitions: readonly number[];
 }
@@ -26,7 +29,8 @@ interface Asked {
 /** Server-sent events. They begin at the end of the topic, unless the client names another place. */
 export async function streamEvents(api: ApiContext, call: ApiCall): Promise<Reply> {
   const { query, request } = call;
-  const asked = askedFor(api, call, eventQuery(query));
+  // EventSource cannot set a header, and confirms its events whenever it reconnects.
+  const asked = askedFor(api, call, { query: eventQuery(query), defaultCommit: "confirmed" });
   if (isApiError(asked)) return asked;
   const header = request.headers["last-event-id"];
   const lastId = (Array.isArray(header) ? header[0] : header) ?? asked.query.lastEventId ?? "";
@@ -40,7 +44,7 @@ export async function streamEvents(api: ApiContext, call: ApiCall): Promise<Repl
 
 /** Lines of JSON: the records that the topic has, and with `follow` also those that come. */
 export async function streamRecords(api: ApiContext, call: ApiCall): Promise<Reply> {
-  const asked = askedFor(api, call, recordQuery(call.query));
+  const asked = askedFor(api, call, { query: recordQuery(call.query), defaultCommit: null });
   if (isApiError(asked)) return asked;
   const begun = await begin(api, asked, { resumed: null, byDefault: { kind: "beginning" } });
   if (isApiError(begun)) return begun;
@@ -66,20 +70,27 @@ function open(
 const mayRead = ({ sees }: Caller, topic: string, { group }: ReadQuery): boolean =>
   sees("READ", "TOPIC", topic) && (group === null || sees("READ", "GROUP", group));
 
-function askedFor({ broker }: ApiContext, call: ApiCall, query: ReadQuery | ApiError): Asked | ApiError {
+function askedFor(
+  { broker }: ApiContext,
+  call: ApiCall,
+  { query, defaultCommit }: { query: ReadQuery | ApiError; defaultCommit: CommitMode | null },
+): Asked | ApiError {
   const topic = topicNamed(broker, call, "READ");
   if (isApiError(topic) || isApiError(query)) return isApiError(topic) ? topic : (query as ApiError);
   const { group } = query;
   if (group !== null && !call.caller.may("READ", "GROUP", group)) return forbidden("READ", `group ${group}`);
+  const header = call.request.headers["tidemark-commit"]?.toString() ?? null;
+  const commit = group === null ? null : commitModeOf({ parameter: query.commit, header, byDefault: defaultCommit });
+  if (isApiError(commit)) return commit;
   const all = broker.image.partitions(topic.topicId).map(({ partition }) => partition);
   if (query.partition === null) {
     if (all.length > PARTITIONS_MAX) {
       return badRequest(`the topic has more than ${PARTITIONS_MAX} partitions; read them one by one with partition=`);
     }
-    return { topic, query, isWhole: true, partitions: all };
+    return { topic, query, commit, isWhole: true, partitions: all };
   }
   const partition = partitionNamed(broker, topic, query.partition);
-  return isApiError(partition) ? partition : { topic, query, isWhole: false, partitions: [partition] };
+  return isApiError(partition) ? partition : { topic, query, commit, isWhole: false, partitions: [partition] };
 }
 
 /**
@@ -95,21 +106,30 @@ async function begin(
   const group = query.group === null ? null : new GroupOffsets(api, { group: query.group, topic, partitions });
   const committed = group === null ? null : await group.read();
   if (isApiError(committed)) return committed;
+  // A partition that was added after the group's start has only records that the group has not read.
+  const hasStarted = asked.commit === "confirmed" && committed?.some((position) => position !== null) === true;
+  const start: ReadStart = query.start ?? (hasStarted ? { kind: "beginning" } : byDefault);
   // An event id has no leader epochs.
-  const from =
-    resumed?.map((offset) => ({ offset, leaderEpoch: -1 })) ??
-    (await positionsFrom(api, asked, query.start ?? byDefault));
+  const from = resumed?.map((offset) => ({ offset, leaderEpoch: -1 })) ?? (await positionsFrom(api, asked, start));
   if (isApiError(from)) return from;
   const isAsked = resumed !== null || query.start !== null;
-  const starts = from.map((start, index) => (isAsked ? start : (committed?.[index] ?? start)));
+  const starts = from.map((one, index) => (isAsked ? one : (committed?.[index] ?? one)));
   const place: ReaderPlace = { isWhole, partitions, positions: starts.map(({ offset }) => offset) };
-  const epochs = starts.map((start) => new ReadEpochs(start));
-  if (group === null) return { place, epochs, truncations: [], group };
+  const epochs = starts.map((one) => new ReadEpochs(one));
+  if (group === null || committed === null) return { place, epochs, truncations: [], group: null };
   const truncations = isAsked ? [] : await validate(api, { topic, place, epochs });
   if (isApiError(truncations)) return truncations;
+  let positions = place.positions.map((offset, at): FetchPosition => ({ offset, leaderEpoch: epochs[at]!.last }));
+  if (asked.commit === "confirmed" && isAsked) {
+    // `from` confirms no record, so it only sets the start of a new group.
+    positions =
+      resumed === null
+        ? positions.map((one, at) => committed[at] ?? one)
+        : await confirmedByEventId(api, { topic, partitions, resumed, committed });
+  }
   // A group that has members refuses this commit. The client hears that before the first record.
-  const refused = await group.commit(place.positions.map((offset, at) => ({ offset, leaderEpoch: epochs[at]!.last })));
-  return refused ?? { place, epochs, truncations, group };
+  const refused = await group.commit(positions);
+  return refused ?? { place, epochs, truncations, group: asked.commit === "sent" ? group : confirmedGroup(api, group) };
 }
 
 /**

@@ -11,6 +11,9 @@ export type ReadStart =
   /** At the first record that is not older. Milliseconds since 1970. */
   | { readonly kind: "time"; readonly timestampMs: number };
 
+/** What a reader's group commits: the records that the client confirms, or those that the broker has sent. */
+export type CommitMode = "confirmed" | "sent";
+
 /** What a client asks for in the query of the URL. */
 export interface ReadQuery {
   /** Null: at the group's committed offsets, or else where the page begins by default. */
@@ -20,12 +23,14 @@ export interface ReadQuery {
   readonly limit: number;
   readonly format: Format;
   readonly group: string | null;
+  /** The parameter as it was given; see `commitModeOf`. */
+  readonly commit: string | null;
   readonly follows: boolean;
   /** Id of the last event that the client has seen, for clients that cannot set the header. */
   readonly lastEventId: string | null;
 }
 
-const COMMON = ["from", "partition", "limit", "format", "group"];
+const COMMON = ["from", "partition", "limit", "format", "group", "commit"];
 
 export const eventQuery = (query: URLSearchParams): ReadQuery | ApiError =>
   read(query, [...COMMON, "last_event_id"], { follows: true });
@@ -51,8 +56,28 @@ function read(
   if (start?.kind === "offset" && partition === null) return badRequest("partition is required when from is an offset");
   const group = query.get("group");
   if (group === "") return badRequest("group must be a valid group id");
+  const commit = query.get("commit");
+  if (commit !== null && group === null) return badRequest("commit requires group");
   const lastEventId = query.get("last_event_id");
-  return { start, partition, limit, format, group, follows, lastEventId };
+  return { start, partition, limit, format, group, commit, follows, lastEventId };
+}
+
+const COMMIT_CHOICES =
+  "commit=confirmed commits only the records that the client confirms; commit=sent commits records once they are " +
+  "sent, so a client that fails skips those it has not processed. The header Tidemark-Commit makes the same choice";
+
+/** The choice of a reader with a group, by the parameter `commit` or by the header `Tidemark-Commit`. */
+export function commitModeOf(choices: {
+  parameter: string | null;
+  header: string | null;
+  byDefault: CommitMode | null;
+}): CommitMode | ApiError {
+  const { parameter, header, byDefault } = choices;
+  const mode = parameter ?? header ?? byDefault;
+  if (mode === null) return badRequest(`group requires commit: ${COMMIT_CHOICES}`);
+  if (mode !== "confirmed" && mode !== "sent") return badRequest(`commit must be confirmed or sent: ${COMMIT_CHOICES}`);
+  if (header === null || header === mode) return mode;
+  return badRequest("commit and the header Tidemark-Commit differ; specify confirmed or sent in only one of them");
 }
 
 function limitIn(text: string | null): number | ApiError {

@@ -29,7 +29,6 @@ export interface ReaderPlan {
   readonly limit: number;
   /** The stream ends when it has reached these offsets. Null: it follows the topic. */
   readonly ends: number[] | null;
-  /** The group for which the reader commits the offsets that it has sent. */
   readonly group: ReaderGroup | null;
   /** Whether the client still has the permissions with which the stream started. */
   mayGoOn(): boolean;
@@ -37,7 +36,7 @@ export interface ReaderPlan {
   readonly meter: Meter;
 }
 
-/** Commits offsets of a reader's group. */
+/** Gets the positions up to which a reader has sent records. It commits them only with `commit=sent`. */
 export interface ReaderGroup {
   commitLater(positions: readonly FetchPosition[]): void;
   commitLast(positions: readonly FetchPosition[]): Promise<ApiError | null>;
@@ -285,7 +284,7 @@ export class Reader {
     return this.#left === 0 || (this.#plan.ends !== null && this.#listening.every((_, index) => this.#isRead(index)));
   }
 
-  /** Commits before the stream ends: a client that sees the end knows that all its offsets are committed. */
+  /** With `commit=sent`, a client that sees the end of the stream knows that all its offsets are committed. */
   #finish(): void {
     const { group } = this.#plan;
     if (group === null) return this.#close();
