@@ -1,4 +1,3 @@
-import { once } from "node:events";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { shellWord } from "#base/shell-command.ts";
 import type { BrokerAccess } from "../../client/access.ts";
@@ -139,10 +138,11 @@ class Printer {
     const text = Buffer.concat(lines);
     this.records += lines.length;
     this.bytes += text.length;
-    const isBelowLimit = process.stdout.write(text);
+    // A group commits these records next, so they must have left the process. A failed write ends the process.
+    const written = new Promise<void>((resolve) => process.stdout.write(text, (error) => error ?? resolve()));
     // On a terminal the records themselves are the progress.
     if (!process.stdout.isTTY) this.#line.show(() => this.text());
-    if (!isBelowLimit) await once(process.stdout, "drain");
+    await written;
   }
 
   #formatted(record: ReadRecord, decodings?: Decodings): Buffer {
@@ -171,7 +171,6 @@ class Printer {
 
 /** `tidemark consume`: prints the records of a topic. Ends the process. */
 export async function consume(topic: string, options: ConsumeOptions): Promise<void> {
-  endWithReader();
   const { start, until } = rangeOf(options, Date.now());
   checkGroup(options, start);
   const encodings = { key: options.keyEncoding ?? "utf8", value: options.valueEncoding ?? "utf8" } as const;
@@ -190,6 +189,7 @@ export async function consume(topic: string, options: ConsumeOptions): Promise<v
   const stop = { isRequested: false };
   onSignals(STOP_SIGNALS, { onFirst: () => (stop.isRequested = true) });
   const reading = new Reading(client, { topic, access, start, until, selector, printer, stop }, options);
+  endWithReader(() => reading.leaveGroup());
   try {
     await reading.run();
     selector.reportFailures();
@@ -218,6 +218,7 @@ class Reading {
   readonly #what: What;
   readonly #options: ConsumeOptions;
   readonly #reader: TopicReader;
+  #groupReader: GroupReader | null = null;
 
   constructor(client: KafkaClient, what: What, options: ConsumeOptions) {
     this.#client = client;
@@ -229,6 +230,11 @@ class Reading {
 
   run(): Promise<void> {
     return this.#options.group === undefined ? this.#alone() : this.#inGroup(this.#options.group);
+  }
+
+  /** Commits nothing more, and lets the group's next member start without waiting for the session to expire. */
+  async leaveGroup(): Promise<void> {
+    await this.#groupReader?.leave();
   }
 
   /** Up to the ends as of the start, unless it is to follow. */
@@ -254,8 +260,8 @@ class Reading {
     const onNoOffsets = (): void => {
       nameCheck ??= warnIfCreatedByMistake(access, { kind: "group", name: group, undo: "groups delete" });
     };
-    const reader = new GroupReader(this.#client, this.#reader, { topic, group, start, follows, onNoOffsets });
-    await reader.read({
+    this.#groupReader = new GroupReader(this.#client, this.#reader, { topic, group, start, follows, onNoOffsets });
+    await this.#groupReader.read({
       isOver: () => this.#isOver,
       onRecords: async (records, next) => {
         const count = await printer.print(records);

@@ -45,9 +45,10 @@ export function exitWith(code: number, error: unknown): never {
   process.exit(isTidemarkError(error) ? code : BROKEN);
 }
 
-/** A reader of our output that has seen enough (`| head`) ends the command quietly. */
-export function endWithReader(): void {
-  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+/** A reader of our output that has seen enough (`| head`) ends the command quietly, after `cleanUp`. */
+export function endWithReader(cleanUp?: () => Promise<void>): void {
+  process.stdout.on("error", async (error: NodeJS.ErrnoException) => {
+    if (cleanUp !== undefined) await cleanUp();
     if (error.code === "EPIPE") process.exit(0);
     exitWith(FAILED, error);
   });

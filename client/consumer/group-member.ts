@@ -122,8 +122,8 @@ export class GroupMember {
     return this.#atCoordinator((coordinator) => fetchOffsets(coordinator, this.#groupId, wanted));
   }
 
-  commit(generation: Generation, offset: Committed): Promise<void> {
-    return this.#atCoordinator((coordinator) => commitOffsets(coordinator, generation, [offset]));
+  commit(generation: Generation, offsets: readonly Committed[]): Promise<void> {
+    return this.#atCoordinator((coordinator) => commitOffsets(coordinator, generation, offsets));
   }
 
   async leave(): Promise<void> {

@@ -77,10 +77,15 @@ export class GroupReader {
       });
       await this.#readGenerations(ends, options);
     } finally {
-      this.#hasLeft = true;
-      this.#heartbeatTimer?.cancel();
-      await within(this.#clock, LEAVE_MS_MAX, this.#member.leave()).catch(() => {});
+      await this.leave();
     }
+  }
+
+  /** Sends no commit from now on, not even a retry, and leaves the group. Never rejects. */
+  async leave(): Promise<void> {
+    this.#hasLeft = true;
+    this.#heartbeatTimer?.cancel();
+    await within(this.#clock, LEAVE_MS_MAX, this.#member.leave()).catch(() => {});
   }
 
   async #readGenerations(ends: ReadonlyMap<number, bigint> | null, options: GroupReadOptions): Promise<void> {
@@ -96,7 +101,7 @@ export class GroupReader {
       await this.#reader.read(cursors, {
         isOver,
         onRecords: (records, cursor) => this.#take({ records, cursor }, generation, options),
-        onTruncated: (cursor) => this.#commit(generation, cursor),
+        onTruncated: (cursor) => this.#commit(generation, [cursor]),
       });
       // Everything up to the ends is read; a member without partitions has nothing to read at all.
       if (ends !== null && this.#generation === generation) return;
@@ -129,11 +134,12 @@ export class GroupReader {
         return { partition, next: offset, epochs: new ReadEpochs({ offset: Number(offset), leaderEpoch }), end: null };
       });
     if (committed.length === 0) this.#options.onNoOffsets?.();
-    for (const cursor of await this.#reader.validate(committed)) await this.#commit(generation, cursor);
+    for (const cursor of await this.#reader.validate(committed)) await this.#commit(generation, [cursor]);
     const byPartition = new Map(committed.map((cursor) => [cursor.partition, cursor]));
     const bounds = await this.#reader.bounds(generation.partitions);
     const addedEnds = await this.#reader.ends(bounds.filter(({ partition }) => ends?.has(partition) === false));
-    return bounds.map(({ partition, beginning, end, leaderEpoch }) => {
+    const started: Cursor[] = [];
+    const cursors = bounds.map(({ partition, beginning, end, leaderEpoch }) => {
       const cursor = byPartition.get(partition);
       const readEnd = ends?.get(partition) ?? addedEnds.get(partition) ?? end;
       const limit = { end: ends === null ? null : readEnd < end ? readEnd : end };
@@ -145,8 +151,13 @@ export class GroupReader {
         const event = `the committed offset ${cursor.next} is out of range (${beginning} to ${end})`;
         this.#reader.warn(partition, `${event}; continuing at offset ${next}`);
       }
-      return { partition, next, epochs: new ReadEpochs({ offset: Number(next), leaderEpoch }), ...limit };
+      const placed = { partition, next, epochs: new ReadEpochs({ offset: Number(next), leaderEpoch }), ...limit };
+      if (!isInRange) started.push(placed);
+      return placed;
     });
+    // Otherwise the next member would start at a later end, and skip the records in between.
+    if (start.kind === "end" && started.length > 0) await this.#commit(generation, started);
+    return cursors;
   }
 
   async #take(
@@ -157,17 +168,20 @@ export class GroupReader {
     // Another member may own the partition by now.
     if (this.#generation !== generation) return;
     const next = await options.onRecords(records, cursor.next);
-    if (next > records[0]!.offset) await this.#commit(generation, { ...cursor, next });
+    if (next > records[0]!.offset) await this.#commit(generation, [{ ...cursor, next }]);
   }
 
-  #commit(generation: Generation, { partition, next, epochs }: Cursor): Promise<void> {
-    const committed = { topic: this.#options.topic, partition, offset: next, leaderEpoch: epochs.last };
+  #commit(generation: Generation, cursors: readonly Cursor[]): Promise<void> {
+    const { topic } = this.#options;
+    const committed = cursors.map(({ partition, next, epochs }) => {
+      return { topic, partition, offset: next, leaderEpoch: epochs.last };
+    });
     return this.#withRetries(() => this.#within(generation, () => this.#member.commit(generation, committed)));
   }
 
   /** Sends a request if `generation` is still current. The response may be the first sign that it is not. */
   async #within(generation: Generation, ask: () => Promise<void>): Promise<void> {
-    if (this.#generation !== generation) return;
+    if (this.#generation !== generation || this.#hasLeft) return;
     try {
       await ask();
     } catch (error) {

@@ -159,6 +159,20 @@ describe("records through files and pipes", () => {
     expect(sorted([...some, ...rest])).toEqual(sorted(numbered(100)));
     expect(await linesOf("consume", "shared", "--group", "readers", "--until-end")).toEqual([]);
     expect(await linesOf("consume", "shared", "--group", "late", "--offset", "end", "--until-end")).toEqual([]);
+    await done(["produce", "shared"], "meanwhile\n");
+    expect(await linesOf("consume", "shared", "--group", "late", "--offset", "end", "--until-end")).toEqual([
+      "meanwhile",
+    ]);
+  });
+
+  test("a member whose output is closed commits nothing, and leaves its group", async () => {
+    await created("unread", 3);
+    await done(["produce", "unread"], `${numbered(100).join("\n")}\n`);
+    const run = start(["consume", "unread", "--group", "unread"]);
+    run.process.stdout!.destroy();
+    expect(await run.told()).toMatchObject({ code: 0, err: "" });
+    expect(await site.json("groups", "show", "unread")).toMatchObject({ members: [] });
+    expect(await linesOf("consume", "unread", "--group", "unread", "--until-end")).toHaveLength(100);
   });
 
   test("the brokers' own topic for groups is shown like any other, and read by nobody", async () => {

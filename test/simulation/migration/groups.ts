@@ -87,7 +87,7 @@ export class Group {
     if (random.chance(0.5)) await this.#commit(client, commit);
     else {
       const member = await client.call(async (kafka) => new GroupMember(kafka, { group: this.id, topic }));
-      await untilDone(client, async () => member.commit(await member.join(), commit));
+      await untilDone(client, async () => member.commit(await member.join(), [commit]));
       await untilDone(client, () => member.leave());
     }
     world.say(`group ${this.id} has moved with ${textOf([commit])}`);
