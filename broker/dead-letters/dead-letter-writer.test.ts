@@ -9,7 +9,7 @@ import {
   DEAD_LETTER_TOPIC_KEY,
 } from "#contract/keys/dead-letter-keys.ts";
 import { BATCH_HEADER_BYTES } from "#protocol/records/record-batch.ts";
-import { recordsOf } from "#protocol/records/record-batch-records.ts";
+import { HEADERS_MAX, recordsOf } from "#protocol/records/record-batch-records.ts";
 import { acknowledgeTypes } from "../groups/share/delivery/share-partition-state.ts";
 import { Meter } from "../quotas/meter.ts";
 import { idOf } from "../testing/test-broker.ts";
@@ -154,6 +154,16 @@ describe("a dead letter", () => {
       ]);
     },
   );
+
+  test("drops the headers if readers would reject their number", async () => {
+    begin();
+    scene.addTopic();
+    scene.configure(COPIES);
+    await scene.reject([
+      { value: "a", headers: Array.from({ length: HEADERS_MAX }, () => ({ key: "", value: null })) },
+    ]);
+    expect(scene.letters).toMatchObject([{ value: "a", headers: { [DROPPED]: "headers" } }]);
+  });
 
   test("has only headers if the topic's leader finds the record too large", async () => {
     begin();

@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import type { Offset } from "#base/ids.ts";
 import { BATCH_HEADER_BYTES } from "#protocol/records/record-batch.ts";
+import { HEADERS_MAX } from "#protocol/records/record-batch-records.ts";
 import { RecordBatchWriter, recordBytesMax, type WrittenRecord } from "#protocol/records/record-batch-writer.ts";
 import { type RecordRun, recordStates } from "../groups/share/delivery/record-runs-state.ts";
 import { contentsOf, type Extent, letterHeader, type SourceRecord } from "./letter-contents.ts";
@@ -85,7 +86,7 @@ export class LetterBatch {
     for (const extent of this.#limits.extents) {
       const contents = contentsOf(record, extent);
       letter = { ...contents, timestamp: this.#origin.nowMs, headers: [...contents.headers, ...ownHeaders] };
-      if (recordBytesMax(letter) <= bytesMax) break;
+      if (recordBytesMax(letter) <= bytesMax && letter.headers.length <= HEADERS_MAX) break;
     }
     assert(letter !== null, "a letter has at least one extent");
     return letter;

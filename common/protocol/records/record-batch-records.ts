@@ -15,7 +15,7 @@ import {
 } from "./record-batch.ts";
 
 /** A header takes two bytes in a batch, and two hundred as objects. */
-const HEADERS_MAX = 50_000;
+export const HEADERS_MAX = 50_000;
 
 export interface RecordHeader {
   readonly key: string;
