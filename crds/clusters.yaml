@@ -4707,7 +4707,7 @@ spec:
                 topicDeletionDelay:
                   type: string
                   description: How long the topic of a deleted Topic keeps working before it is deleted. A Topic that is applied meanwhile
-                    adopts the topic with its records.
+                    adopts the topic with its records. With 0s, the topic is deleted at once.
                   minLength: 1
                   maxLength: 5
                   x-kubernetes-validations:

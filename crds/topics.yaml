@@ -110,8 +110,7 @@ spec:
                 config:
                   type: object
                   description: Topic configuration, with Kafka's keys. The operator enforces these keys and resets all others to the
-                    cluster's defaults, except for keys that a mirror has copied. Numbers, true and false need no
-                    quotes.
+                    cluster's defaults, except for those in status.keptConfig. Numbers, true and false need no quotes.
                   maxProperties: 128
                   x-kubernetes-preserve-unknown-fields: true
                   properties:
@@ -296,7 +295,8 @@ spec:
                     maxLength: 249
                 deletionPolicy:
                   type: string
-                  description: Whether the topic and its records are deleted or retained when the Topic is deleted.
+                  description: Whether the topic and its records are deleted or retained when the Topic is deleted. The deletion waits for
+                    the Cluster's spec.topicDeletionDelay.
                   default: Delete
                   enum:
                     - Delete
@@ -411,6 +411,14 @@ spec:
                   type: string
                   description: "Present if the topic is or was mirrored: checking, copying, draining, closing, failed or promoted."
                   maxLength: 64
+                keptConfig:
+                  type: object
+                  description: "Settings that the spec omits and the operator does not reset: they protected records when this Topic took
+                    over the topic, or a mirror has copied them. To change one, set it in spec.config."
+                  maxProperties: 128
+                  additionalProperties:
+                    type: string
+                    maxLength: 1024
                 warning:
                   type: string
                   description: Present if the spec keeps fewer records than the topic's source, or has more partitions.

@@ -147,6 +147,7 @@ test.each<[string, Changes, string]>([
   ["no automatic restore", { spec: { backup: {} } }, "backup warning"],
   ["volumes that are deleted", storage({ deletionPolicy: "Delete" }), "deletion failed"],
   ["a tenant's deletable Topic", { api: DELETABLE }, "deletion warning"],
+  ["the same with the default delay", { api: DELETABLE, spec: { topicDeletionDelay: undefined } }, "deletion warning"],
   ["the same without a delay", { api: DELETABLE, spec: { topicDeletionDelay: "0s" } }, "deletion failed"],
   ["another Cluster's deletable Topic", { api: { "billing/topics": [tenant({ name: "production" })] } }, ""],
   ["a CPU limit", { spec: { resources: { limits: { cpu: "2" } } } }, "resources failed"],

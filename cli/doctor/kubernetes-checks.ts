@@ -1,6 +1,7 @@
 import type { V1PodSpec } from "@kubernetes/client-node";
 import type { BackupStatusField } from "../../operator/resources/backup.ts";
 import { millisecondsOf } from "../../operator/resources/duration.ts";
+import { DEFAULT_TOPIC_DELETION_DELAY } from "../../operator/resources/topic-deletion.ts";
 import { CONTROLLER_OUTAGE_EFFECT } from "../terminal/controller-outage.ts";
 import { counted, namesText, spanText } from "../terminal/units.ts";
 import { BACKUP_FAILS, CERTIFICATE_FAILS, disk, minIsr, NO_BACKUP, REDUCED_REDUNDANCY } from "./broker-checks.ts";
@@ -76,11 +77,15 @@ function* deletion({ cluster: { spec }, topicResources }: KubernetesFacts): Find
     const fix = "Set spec.storage.deletionPolicy: Retain.";
     yield failed("The volumes are not retained.", "Deleting the Cluster deletes all records.", fix);
   }
-  const { topicDeletionDelay: delay = "0s" } = spec;
+  const { topicDeletionDelay: delay = DEFAULT_TOPIC_DELETION_DELAY } = spec;
   const isDelayed = millisecondsOf(delay) > 0;
   if (!isDelayed) {
     const consequence = "The deletion of a Topic without deletionPolicy: Retain cannot be undone.";
-    yield warning("Topic deletions are not delayed.", consequence, "Set spec.topicDeletionDelay, for example to 1h.");
+    yield warning(
+      "Topic deletions are not delayed.",
+      consequence,
+      `Remove spec.topicDeletionDelay, which defaults to ${DEFAULT_TOPIC_DELETION_DELAY}.`,
+    );
   }
   const deletable = known(topicResources).filter((topic) => topic.spec.deletionPolicy !== "Retain");
   if (deletable.length > 0) {

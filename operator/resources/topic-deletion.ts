@@ -8,10 +8,10 @@ export const DEFAULT_TOPIC_DELETION_DELAY = "24h";
 export const topicDeletionDelaySchema = Type.String({
   minLength: 1,
   maxLength: 5,
-  "x-tidemark-default": "0s",
+  "x-tidemark-default": DEFAULT_TOPIC_DELETION_DELAY,
   description:
     "How long the topic of a deleted Topic keeps working before it is deleted. A Topic that is applied meanwhile " +
-    "adopts the topic with its records.",
+    "adopts the topic with its records. With 0s, the topic is deleted at once.",
   ...matching("^(0|[1-9][0-9]{0,3})[smhd]$", "be 0 to 9999 seconds, minutes, hours or days, such as 30m, 1h or 7d"),
   ...onKubernetes,
 });

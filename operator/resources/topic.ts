@@ -54,7 +54,7 @@ const specSchema = closed(
     config: Type.Optional(
       configSchema(
         "Topic configuration, with Kafka's keys. The operator enforces these keys and resets all others to the " +
-          "cluster's defaults, except for keys that a mirror has copied.",
+          "cluster's defaults, except for those in status.keptConfig.",
         topicConfigKeys,
       ),
     ),
@@ -70,7 +70,9 @@ const specSchema = closed(
       Type.Enum(["Delete", "Retain"], {
         type: "string",
         default: "Delete",
-        description: "Whether the topic and its records are deleted or retained when the Topic is deleted.",
+        description:
+          "Whether the topic and its records are deleted or retained when the Topic is deleted. The deletion waits " +
+          "for the Cluster's spec.topicDeletionDelay.",
         // One machine keeps every topic whose Topic is gone from the files.
         "x-tidemark-kubernetes-only": ["Delete"],
       }),
@@ -129,6 +131,14 @@ const statusSchema = closed(
         maxLength: 64,
         description:
           "Present if the topic is or was mirrored: checking, copying, draining, closing, failed or promoted.",
+      }),
+    ),
+    keptConfig: Type.Optional(
+      Type.Record(Type.String(), Type.String({ maxLength: 1024 }), {
+        maxProperties: CONFIG_KEYS_MAX,
+        description:
+          "Settings that the spec omits and the operator does not reset: they protected records when this Topic " +
+          "took over the topic, or a mirror has copied them. To change one, set it in spec.config.",
       }),
     ),
     warning: Type.Optional(

@@ -332,6 +332,7 @@ export const wholeTopicStatus: Value = {
   bytesLeft: 0,
   mirror: "copying",
   warning: "retention.ms=5 deletes records that the source keeps",
+  keptConfig: { "retention.ms": "-1" },
   takesOverFrom: "default/old",
   advice: "Raise the replication factor to 3.",
 };

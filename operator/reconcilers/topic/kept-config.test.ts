@@ -86,6 +86,7 @@ test.each(Object.entries(changesOfOwner))("%s keeps what protects records, and r
   const [world, name] = await change();
   expect([rowOf(world).config, keptIn(world, name)]).toEqual([PROTECTING, PROTECTING]);
   expect(world.condition("Reconciled", "Topic", name)?.status).toBe("True");
+  expect(messagesOf(world, "ConfigKept")).toEqual([expect.stringContaining("cleanup.policy=compact, retention.ms=-1")]);
   expect(messagesOf(world, "Configured")).toEqual([expect.stringContaining("reset segment.ms (was 9)")]);
   const asked = world.control.requests.length;
   await world.pass(60_000);

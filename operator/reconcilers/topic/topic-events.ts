@@ -1,6 +1,7 @@
 import type { TopicRow } from "#contract/rows.ts";
 import type { KubernetesEvent } from "../../ports/kubernetes.ts";
 import { configChangesText } from "../../specs/topic-requests.ts";
+import { hashOf } from "../../specs/hash.ts";
 import type { TopicResource } from "../../specs/custom-resources.ts";
 import type { Status } from "../status-writer.ts";
 import type { TopicRequest } from "./topic-plan.ts";
@@ -24,10 +25,17 @@ export function requestEvent(one: TopicRequest, before: TopicRow | null): Kubern
 }
 
 /** The Events for what `status` reports and the Topic's present status does not. */
-export function statusEvents({ status: shown }: TopicResource, { warning }: Status): KubernetesEvent[] {
+export function statusEvents({ status: shown }: TopicResource, { warning, keptConfig }: Status): KubernetesEvent[] {
   const events: KubernetesEvent[] = [];
   if (typeof warning === "string" && warning !== shown?.["warning"]) {
     events.push({ type: "Warning", reason: "DiffersFromSource", message: warning });
+  }
+  if (keptConfig instanceof Object && hashOf(keptConfig) !== hashOf(shown?.["keptConfig"] ?? {})) {
+    const settings = Object.entries(keptConfig).map(([key, value]) => `${key}=${value}`);
+    const message =
+      `The topic keeps settings that this Topic omits, because a reset could delete records: ${settings.join(", ")}. ` +
+      "To change one, set it in spec.config.";
+    events.push({ type: "Normal", reason: "ConfigKept", message });
   }
   return events;
 }
