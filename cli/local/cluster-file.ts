@@ -5,6 +5,7 @@ import type { BackupSettings, RestoreTarget } from "#contract/backup.ts";
 import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
 import type { SaslMechanism } from "#contract/users.ts";
 import { readText, writeJson } from "./files.ts";
+import type { StoredSettings } from "./stored-settings.ts";
 
 /** `cluster.json` of a data folder: what runs, always true. */
 export interface ClusterFile {
@@ -54,6 +55,11 @@ export interface Identity {
   readonly security?: LocalSecurity;
   /** It was started with `--secure`: that counts wherever a Cluster does not say `security`. */
   readonly isSecure?: true;
+  /**
+   * Every start rewrites the identity with only the fields that it knows. After a start of 0.7.0 this field is therefore
+   * absent, and never stale.
+   */
+  readonly settings?: StoredSettings;
   /** From `--store`. It contains no credentials. */
   readonly objectStore?: ObjectStoreSettings;
   /** From `--backup`. */

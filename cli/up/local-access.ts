@@ -76,10 +76,15 @@ export class LocalAccess {
   /**
    * A cluster that is started without a file is as closed as it was, or as `--secure` says. Once that was given, it
    * counts at each start until a file says `security: Open`: a shorter command must not let everybody in.
+   * @param isHttpSecure  The last Cluster requires authentication on the HTTP API.
    * @returns fields for the identity file.
    * @throws TidemarkError DISK_FULL, DISK_FAILED
    */
-  plan(resources: Resources | null, identity: Identity | null): Pick<Identity, "security" | "isSecure"> {
+  plan(
+    resources: Resources | null,
+    identity: Identity | null,
+    { isHttpSecure = false } = {},
+  ): Pick<Identity, "security" | "isSecure"> {
     const before = resources?.cluster ? undefined : identity?.security;
     const asked = resources?.cluster?.spec ?? { replicas: 1 };
     const isSecure = asked.security !== "Open" && (this.#isAskedFor || identity?.isSecure === true);
@@ -93,7 +98,7 @@ export class LocalAccess {
       groupPrefixesOf({ listeners: listeners.slice(0, 1) }),
     );
     if (this.#security === null) return {};
-    this.#isApiSecure = (http?.security ?? (isSecure ? "Secure" : asked.security)) === "Secure";
+    this.#isApiSecure = isHttpSecure || (http?.security ?? (isSecure ? "Secure" : asked.security)) === "Secure";
     this.#admin = new AdminUser(this.#folder);
     return { security: this.#security, ...(isSecure ? { isSecure } : {}) };
   }

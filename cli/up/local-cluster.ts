@@ -4,6 +4,7 @@ import type { FolderLock } from "#adapters/folder-lock.ts";
 import { addressText } from "#base/address-text.ts";
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import type { ConfigMap } from "#contract/config-values.ts";
 import {
   CLUSTER_FILE,
   type ClusterFile,
@@ -21,6 +22,7 @@ import { credentialsIn } from "../local/tls-files.ts";
 import { adoptableProcesses, rejectLocked, rejectStray } from "./adoption.ts";
 import { applyNodes } from "./apply-nodes.ts";
 import type { ControlledCluster } from "./broker-control.ts";
+import { clusterConfig } from "./cluster-config.ts";
 import { ClusterProcesses } from "./cluster-processes.ts";
 import { ClusterToken } from "./cluster-token.ts";
 import { type HeapFlags, heapFlagsOf, memoryLimitBytes, NO_HEAP_FLAGS } from "./container.ts";
@@ -35,6 +37,7 @@ import type { LocalOptions } from "./local-options.ts";
 import { LocalRestore } from "./local-restore.ts";
 import { type Applied, LocalTopics } from "./local-topics.ts";
 import { LocalScaling, rejectScaleDown } from "./local-scaling.ts";
+import { LocalSettings } from "./local-settings.ts";
 import { LocalStore } from "./local-store.ts";
 import { OptionsFiles } from "./options-files.ts";
 import { firstPorts } from "./port-plan.ts";
@@ -79,6 +82,7 @@ export class LocalCluster {
   readonly #token: ClusterToken;
   readonly #kept: KeptFiles;
   readonly #notices: StandingNotices;
+  readonly #settings: LocalSettings;
   readonly #access: LocalAccess;
   readonly #listeners: LocalListeners;
   readonly #store: LocalStore;
@@ -90,6 +94,7 @@ export class LocalCluster {
   readonly #optionsFiles: OptionsFiles;
   readonly #processes: ClusterProcesses;
   #heapFlags: HeapFlags = NO_HEAP_FLAGS;
+  #config: ConfigMap = {};
   #trouble = "";
   #ports: LocalPorts = { controller: 0, kafka: [], http: [], api: [] };
   #startFault: ((error: TidemarkError) => void) | null = null;
@@ -105,6 +110,7 @@ export class LocalCluster {
     this.#token = new ClusterToken(options.folder);
     this.#optionsFiles = new OptionsFiles(options.folder, this.#kept);
     this.#notices = new StandingNotices(options.folder, this.#say);
+    this.#settings = new LocalSettings(options, this.#say);
     this.#access = new LocalAccess(options, this.#say);
     this.#listeners = new LocalListeners(options, this.#say);
     this.#store = new LocalStore(options.store, this.#say);
@@ -124,7 +130,7 @@ export class LocalCluster {
     });
     this.#scaling = new LocalScaling(options.folder, this.#links);
     this.#topics = new LocalTopics(options.resources?.topics ?? [], this.#links);
-    this.#moves = new LocalMoves(options, {
+    this.#moves = new LocalMoves(options, this.#settings, {
       ...this.#links,
       store: (changed) => this.#optionsFiles.updateController(changed),
     });
@@ -168,6 +174,7 @@ export class LocalCluster {
     for (const part of ["logs", "run"]) makeFolder(path.join(folder, part));
     const { resources } = this.#options;
     const identity = identityOf({ ...this.#options, name: resources?.cluster?.metadata.name, say: this.#say });
+    this.#settings.plan(identity);
     const running = readClusterFile(this.#path(CLUSTER_FILE));
     const ours = running?.clusterId === identity?.clusterId ? running : null;
     const adoptable = await adoptableProcesses(ours, (id) => this.#optionsFiles.pathOf(id));
@@ -178,7 +185,12 @@ export class LocalCluster {
     await this.#plan(identity, adoptable);
     const { hosts, configured: listeners } = this.#listeners;
     const clientConfig = this.#access.begin({ isRunning: adoptable.size > 0, name: this.#name, hosts }, this.bootstrap);
-    const planned = { brokers: this.#ports.kafka.length, access: this.#access, listeners };
+    const planned = {
+      brokers: this.#ports.kafka.length,
+      config: this.#settings.config,
+      access: this.#access,
+      listeners,
+    };
     for (const warning of startWarnings(this.#options, planned)) this.#say(`warning: ${warning}`);
     const fault = new Promise<never>((_resolve, reject) => {
       this.#startFault = reject;
@@ -294,13 +306,15 @@ export class LocalCluster {
   }
 
   async #plan(identity: Identity | null, adoptable: ReadonlySet<number>): Promise<void> {
-    const { resources, isContainer, consolePort } = this.#options;
+    const { resources, isContainer, isTemporary, consolePort } = this.#options;
     const before = identity?.ports ?? null;
     const spec = resources?.cluster?.spec;
     const desired =
       this.#options.brokers ?? spec?.replicas ?? before?.kafka.length ?? (isContainer ? 1 : BROKERS_DEFAULT);
     const had = before?.kafka.length ?? 0;
     if (desired < had && !this.#options.mayScaleDown) rejectScaleDown(this.#options.folder, { had, desired });
+    // An invalid config must be rejected before the identity remembers it.
+    this.#config = clusterConfig(this.#settings.config, { brokers: desired, isForTests: isTemporary || isContainer });
     // Surplus brokers run until they are drained.
     const brokers = Math.max(had, desired);
     if (isContainer) this.#heapFlags = heapFlagsOf(memoryLimitBytes(), { brokers, hasConsole: consolePort !== null });
@@ -309,12 +323,18 @@ export class LocalCluster {
     this.#clusterId = identity?.clusterId ?? randomBytes(16).toString("base64url");
     this.#name = identity?.name ?? resources?.cluster?.metadata.name ?? CLUSTER_NAME_DEFAULT;
     const known = { clusterId: this.#clusterId, name: this.#name, ...addresses };
-    const access = this.#access.plan(resources, identity);
+    const access = this.#access.plan(resources, identity, { isHttpSecure: this.#settings.isHttpSecure });
     checkProtocolNames(this.#listeners.configured, this.#access.protocols);
     const store = await this.#store.plan(identity, { clusterId: this.#clusterId, isRunning: adoptable.size > 0 });
     const backup = { ...backupIdentityOf(this.#options.backup, identity), ...this.#restore.identityField };
     this.#scaling.plan({ had, desired });
-    writeIdentity(this.#path(IDENTITY_FILE), { ...known, ...access, ...store, ...backup });
+    writeIdentity(this.#path(IDENTITY_FILE), {
+      ...known,
+      ...access,
+      ...this.#settings.identityField,
+      ...store,
+      ...backup,
+    });
   }
 
   get #planned(): PlannedCluster {
@@ -322,7 +342,8 @@ export class LocalCluster {
       clusterId: this.#clusterId,
       name: this.#name,
       ports: this.#ports,
-      desiredBrokers: this.#scaling.desired,
+      config: this.#config,
+      settings: this.#settings,
       token: this.#token,
       access: this.#access,
       listeners: this.#listeners,

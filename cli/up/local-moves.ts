@@ -3,12 +3,12 @@ import { DEFAULT_MOVE_OPTIONS, type MoveOptions } from "#contract/balancing.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import { type MoveSettings, withReassignAfter } from "#contract/move-settings.ts";
-import { balancingOptionsOf } from "../../operator/resources/balancing.ts";
 import type { Resources } from "../../operator/resources/read.ts";
 import { PAUSE_ANNOTATION } from "../../operator/specs/naming.ts";
 import { sendMoveSettings } from "../local/controller-client.ts";
 import { LocalDemotions } from "./local-demotions.ts";
 import type { LocalOptions } from "./local-options.ts";
+import type { LocalSettings } from "./local-settings.ts";
 import type { ClusterLinks } from "./registration.ts";
 
 interface ControllerOptions {
@@ -23,14 +23,10 @@ interface MovesLinks extends ClusterLinks {
 
 const isSame = (a: object, b: object): boolean => JSON.stringify(a) === JSON.stringify(b);
 
-function settingsOf(resources: Resources | null, overrides: ConfigMap): MoveSettings {
-  const { metadata, spec } = resources?.cluster ?? {};
-  const { annotations } = (metadata ?? {}) as { annotations?: Record<string, unknown> };
-  const isPaused = String(annotations?.[PAUSE_ANNOTATION]) === "true";
-  return {
-    moves: { ...DEFAULT_MOVE_OPTIONS, balancing: balancingOptionsOf(spec?.balancing), isPaused },
-    reassignAfterMs: overrides[REASSIGN_AFTER_KEY] ?? spec?.config?.[REASSIGN_AFTER_KEY] ?? null,
-  };
+/** Without a Cluster resource a pause ends, because no command could end it. */
+function isPausedIn(resources: Resources | null): boolean {
+  const { annotations } = (resources?.cluster?.metadata ?? {}) as { annotations?: Record<string, unknown> };
+  return String(annotations?.[PAUSE_ANNOTATION]) === "true";
 }
 
 /**
@@ -41,17 +37,25 @@ export class LocalMoves {
   readonly demotions: LocalDemotions;
   readonly #links: MovesLinks;
   readonly #changedResources: LocalOptions["changedResources"];
-  readonly #overrides: ConfigMap;
-  #settings: MoveSettings;
+  readonly #cluster: LocalSettings;
+  #isPaused: boolean;
   #config: ConfigMap = {};
   #isSent = true;
 
-  constructor({ resources, changedResources, config }: LocalOptions, links: MovesLinks) {
+  constructor({ resources, changedResources }: LocalOptions, cluster: LocalSettings, links: MovesLinks) {
     this.demotions = new LocalDemotions(resources, links);
     this.#links = links;
     this.#changedResources = changedResources;
-    this.#overrides = config;
-    this.#settings = settingsOf(resources, config);
+    this.#cluster = cluster;
+    this.#isPaused = isPausedIn(resources);
+  }
+
+  get #settings(): MoveSettings {
+    const { balancing, config } = this.#cluster;
+    return {
+      moves: { ...DEFAULT_MOVE_OPTIONS, balancing, isPaused: this.#isPaused },
+      reassignAfterMs: config[REASSIGN_AFTER_KEY] ?? null,
+    };
   }
 
   controllerOptions(config: ConfigMap): ControllerOptions {
@@ -76,9 +80,10 @@ export class LocalMoves {
       this.#links.say(`warning: keeping the previous settings: ${error.message}`);
       return null;
     });
-    const settings = resources === null ? this.#settings : settingsOf(resources, this.#overrides);
-    const isChanged = !isSame(settings, this.#settings);
-    this.#settings = settings;
+    const before = this.#settings;
+    if (resources !== null) this.#isPaused = isPausedIn(resources);
+    if (resources?.cluster) this.#cluster.update(resources.cluster.spec);
+    const isChanged = !isSame(before, this.#settings);
     if (isChanged) this.#links.store(this.controllerOptions(this.#config));
     if (isChanged || !this.#isSent) await this.send();
     const hasNewDemotions = resources !== null && this.demotions.update(resources);
@@ -86,6 +91,7 @@ export class LocalMoves {
     if (resources === null) return;
     const rest = hasNewDemotions ? "changes other than spec.demotedBrokers" : "the changes";
     const applied = isChanged ? "applied the settings of healing and balancing; other changes" : rest;
-    this.#links.say(`the resource files changed: ${applied} apply at the next start`);
+    this.#links.say(`the resource files changed: ${applied} apply at the next start with these files`);
+    if (isChanged) this.#cluster.remember();
   }
 }

@@ -29,6 +29,8 @@ export interface LocalOptions {
   readonly isContainer: boolean;
   /** Broker configs that override the Cluster's. */
   readonly config: Readonly<Record<string, string>>;
+  /** The broker configs that select the routes of the HTTP API. */
+  readonly httpConfig: Readonly<Record<string, string>>;
   /** Whether brokers are started again when they die. The controller always is. */
   readonly restarts: boolean;
   /** Whether the processes end with this one, however it ends. Otherwise the next start adopts them. */

@@ -2,6 +2,9 @@ import path from "node:path";
 import { readText, writeJson } from "../local/files.ts";
 import type { KeptFiles } from "./kept-files.ts";
 
+export const optionsFileOf = (folder: string, id: number): string =>
+  path.join(folder, "run", id < 0 ? "controller.json" : `broker-${id}.json`);
+
 /** The files in `run/` from which the processes read their options when they start. The controller has the id −1. */
 export class OptionsFiles {
   readonly #folder: string;
@@ -15,7 +18,7 @@ export class OptionsFiles {
   }
 
   pathOf(id: number): string {
-    return path.join(this.#folder, "run", id < 0 ? "controller.json" : `broker-${id}.json`);
+    return optionsFileOf(this.#folder, id);
   }
 
   /** Returns whether the file had other options. */

@@ -1,8 +1,8 @@
 import path from "node:path";
 import type { BackupOptions } from "#contract/backup-options.ts";
+import type { ConfigMap } from "#contract/config-values.ts";
 import { controllerConfigOf } from "#contract/size-defaults.ts";
 import type { LocalPorts } from "../local/cluster-file.ts";
-import { clusterConfig } from "./cluster-config.ts";
 import type { ClusterToken } from "./cluster-token.ts";
 import { LOCAL_HOST } from "./listener-plan.ts";
 import type { LocalAccess } from "./local-access.ts";
@@ -10,6 +10,7 @@ import type { LocalListeners } from "./local-listeners.ts";
 import type { LocalMoves } from "./local-moves.ts";
 import type { LocalOptions } from "./local-options.ts";
 import type { LocalRestore } from "./local-restore.ts";
+import type { LocalSettings } from "./local-settings.ts";
 import type { LocalStore } from "./local-store.ts";
 
 /** What a start has planned before it launches the processes. */
@@ -17,8 +18,9 @@ export interface PlannedCluster {
   readonly clusterId: string;
   readonly name: string;
   readonly ports: LocalPorts;
-  /** Excludes the brokers that run only until they are drained. */
-  readonly desiredBrokers: number;
+  /** The brokers' static config, with its defaults. */
+  readonly config: ConfigMap;
+  readonly settings: LocalSettings;
   readonly token: ClusterToken;
   readonly access: LocalAccess;
   readonly listeners: LocalListeners;
@@ -42,10 +44,8 @@ export interface PlannedProcesses {
 
 /** Computes the options of the controller and of each broker. */
 export function processesOf(options: LocalOptions, cluster: PlannedCluster): PlannedProcesses {
-  const { folder, programs, resources, isTemporary, isContainer } = options;
-  const { clusterId, ports, token, access, listeners } = cluster;
-  const own = { ...resources?.cluster?.spec.config, ...options.config };
-  const config = clusterConfig(own, { brokers: cluster.desiredBrokers, isForTests: isTemporary || isContainer });
+  const { folder, programs } = options;
+  const { clusterId, ports, config, token, access, listeners } = cluster;
   const controller = { host: LOCAL_HOST, port: ports.controller };
   const credentials = { tokenFile: token.file, ...access.processOptions };
   const addresses = listeners.brokerAddresses(ports);
@@ -53,7 +53,7 @@ export function processesOf(options: LocalOptions, cluster: PlannedCluster): Pla
     clusterId,
     dataFolder: path.join(folder, "controller"),
     http: controller,
-    ...cluster.moves.controllerOptions(controllerConfigOf(config, { own })),
+    ...cluster.moves.controllerOptions(controllerConfigOf(config, { own: cluster.settings.config })),
     recover: options.recovers,
     ...credentials,
     brokers: addresses,

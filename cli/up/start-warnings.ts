@@ -1,6 +1,7 @@
 import path from "node:path";
 import { hasFileLocks } from "#adapters/file-lock.ts";
 import { addressText, isLoopback } from "#base/address-text.ts";
+import type { ConfigMap } from "#contract/config-values.ts";
 import { ignoredKeysOf } from "#contract/ignored-keys.ts";
 import type { MirrorSpec } from "../../operator/resources/mirror.ts";
 import { quantityBytes } from "../../operator/resources/quantity.ts";
@@ -9,6 +10,13 @@ import { containerWarnings } from "./container.ts";
 import type { Listener } from "./listener-plan.ts";
 import type { LocalAccess } from "./local-access.ts";
 import type { LocalOptions } from "./local-options.ts";
+
+interface Planned {
+  readonly brokers: number;
+  readonly config: ConfigMap;
+  readonly access: LocalAccess;
+  readonly listeners: readonly Listener[];
+}
 
 const quoted = (text: string): string => (/^[\w./:,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
@@ -33,8 +41,8 @@ function mirrorCommandOf(spec: MirrorSpec, folder: string): string {
 
 /** What of the resources a cluster on this machine does otherwise than they say. */
 export function startWarnings(
-  { resources, folder, isContainer, config }: LocalOptions,
-  { brokers, access, listeners }: { brokers: number; access: LocalAccess; listeners: readonly Listener[] },
+  { resources, folder, isContainer }: LocalOptions,
+  { brokers, config, access, listeners }: Planned,
 ): string[] {
   const { cluster, passedOver = [], withoutEffect = [] } = resources ?? {};
   const mirror = cluster?.spec.mirror;
@@ -61,7 +69,7 @@ export function startWarnings(
   if (exposed !== undefined && !access.restrictsAccess) {
     warnings.push(`every client that reaches ${addressText(exposed.bind)} has full access; add --secure`);
   }
-  if (isContainer) warnings.push(...containerWarnings({ ...cluster?.spec.config, ...config }, { brokers, listeners }));
+  if (isContainer) warnings.push(...containerWarnings(config, { brokers, listeners }));
   if (!hasFileLocks()) {
     warnings.push(`this platform has no file lock add-on: never use ${folder} from two containers at the same time`);
   }

@@ -194,14 +194,14 @@ function addressesOf(options: UpOptions, resources: Resources | null): Addresses
   };
 }
 
-type BrokerSettings = Pick<LocalOptions, "config" | "hasSchemaRegistry">;
+type BrokerSettings = Pick<LocalOptions, "httpConfig" | "hasSchemaRegistry">;
 
 function configOf(options: UpOptions, resources: Resources | null): BrokerSettings {
   // `--schemas` alone must not expose the records to every program that can send an HTTP request.
   const isOnlyRegistry = options.schemas === true && options.httpPort === undefined;
   const requested = resources?.cluster?.spec.http ?? (isOnlyRegistry ? { records: false } : {});
   const http = { ...requested, ...(options.schemas === true && { schemaRegistry: {} }) };
-  return { config: { ...options.config, ...httpConfigOf(http) }, hasSchemaRegistry: http.schemaRegistry !== undefined };
+  return { httpConfig: httpConfigOf(http), hasSchemaRegistry: http.schemaRegistry !== undefined };
 }
 
 function consoleOf(options: UpOptions, data: string, { listeners, consolePort }: Addresses): ConsoleProcess | null {
@@ -264,7 +264,7 @@ export async function up(options: UpOptions): Promise<never> {
   const storage = await storageOf(options, resources);
   const isTemporary = options.temporary === true;
   const addresses = addressesOf(options, resources);
-  const config = configOf({ ...options, config: overrides }, resources);
+  const config = configOf(options, resources);
   const folder = isTemporary ? mkdtempSync(path.join(tmpdir(), "tidemark-")) : path.resolve(options.data);
   const isRecovered =
     options.recover === true && !isTemporary && (await recoverRunning(folder, { clock: nodeClock, say }));
@@ -285,6 +285,7 @@ export async function up(options: UpOptions): Promise<never> {
       mayScaleDown: options.scaleDown === true,
       ...addresses,
       isContainer: options.isContainer,
+      config: overrides,
       ...config,
       restarts: options.restart,
       isTemporary,

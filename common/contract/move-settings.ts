@@ -12,11 +12,14 @@ export interface MoveSettings {
   readonly reassignAfterMs: string | null;
 }
 
-export const moveOptionsShape: Check = object({
-  balancing: object({ isEnabled: flag, excludedTopics: list(text), minGainPercent: whole(0), cooldownMs: whole(0) }),
-  isPaused: flag,
-  isRolling: flag,
+export const balancingOptionsShape: Check = object({
+  isEnabled: flag,
+  excludedTopics: list(text),
+  minGainPercent: whole(0),
+  cooldownMs: whole(0),
 });
+
+export const moveOptionsShape: Check = object({ balancing: balancingOptionsShape, isPaused: flag, isRolling: flag });
 
 export const moveSettingsShape: Check = object({ moves: moveOptionsShape, reassignAfterMs: nullable(text) });
 

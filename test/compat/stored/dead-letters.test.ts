@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
 import { LiveSite } from "../../harness/live-site.ts";
 import { IdleShareGroup } from "../idle-share-group.ts";
-import { unpack } from "./archive.ts";
+import { plainClusterOption, unpack } from "./archive.ts";
 import { DEAD_LETTER_TOPIC, FIXTURE, GROUP, ShareReader, TOPIC } from "./dead-letters.ts";
 import { fixtureOf, WRITERS } from "./fixtures.ts";
 
@@ -16,7 +16,7 @@ test.each([WRITERS[0], "69ca4b0f"] as const)(
   "written by %s: records wait for their dead letters until the topic exists, and status says why",
   async (writer) => {
     unpack(fixtureOf(writer, FIXTURE), site);
-    await site.started("--brokers", "1");
+    await site.started(...plainClusterOption(site));
     const { bootstrap } = site.clusterFile();
     const reader = new ShareReader(bootstrap, (await site.partition(TOPIC))!.topicId);
     const acquired: string[] = [];

@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
 import { LiveSite } from "../../harness/live-site.ts";
-import { unpack } from "./archive.ts";
+import { plainClusterOption, unpack } from "./archive.ts";
 import { fixtureOf } from "./fixtures.ts";
 import { storedStateOf } from "./stored-state.ts";
 
@@ -22,7 +22,7 @@ test("a cluster of 0.5.0 recovers from a known loss, a surplus replica and a cop
     skipped: [{ declaredLost: [1] }],
   });
 
-  await site.started();
+  await site.started(...plainClusterOption(site));
   await until("every replica is in sync", () => site.isWhole());
   await until(
     "the surplus replica is removed",

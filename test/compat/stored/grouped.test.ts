@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
 import { LiveSite } from "../../harness/live-site.ts";
 import { askCoordinator, GroupMember } from "../group-member.ts";
-import { unpack } from "./archive.ts";
+import { plainClusterOption, unpack } from "./archive.ts";
 import { CLUSTER_WRITERS, fixtureOf } from "./fixtures.ts";
 import { CONSUMERS, SETTING, SHARE_OFFSETS, SHARERS, TOPIC } from "./grouped.ts";
 
@@ -16,7 +16,7 @@ test.each(CLUSTER_WRITERS)(
   "written by %s: groups of both kinds open with their settings, members and offsets",
   async (writer) => {
     unpack(fixtureOf(writer, "grouped.tar.gz"), site);
-    await site.started("--brokers", "1");
+    await site.started(...plainClusterOption(site));
     const [key, value] = SETTING.split("=");
     expect(await site.json("configs", "show", "--group", CONSUMERS)).toMatchObject([{ key, value, source: "group" }]);
     const { bootstrap } = site.clusterFile();

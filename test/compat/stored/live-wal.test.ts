@@ -2,7 +2,7 @@ import { readFileSync, truncateSync } from "node:fs";
 import path from "node:path";
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { LiveSite } from "../../harness/live-site.ts";
-import { unpack } from "./archive.ts";
+import { plainClusterOption, unpack } from "./archive.ts";
 import { fixtureOf } from "./fixtures.ts";
 import { FIXTURE, recordOf, segmentOf, type StoredLiveWal, TOPIC } from "./live-wal.ts";
 
@@ -18,7 +18,7 @@ test("a killed broker's write-ahead log restores the acknowledged records that i
   for (const [partition, size] of stored.earlierSizes.entries()) {
     truncateSync(path.join(site.folder, segmentOf(partition)), size);
   }
-  await site.started("--brokers", "1");
+  await site.started(...plainClusterOption(site));
   const acknowledged = stored.earlierSizes.flatMap((_, partition) =>
     Array.from({ length: stored.rounds }, (_, round) => recordOf({ partition, round })),
   );

@@ -5,7 +5,7 @@ import { mirrorStatus } from "../../../client/admin/mirror-status.ts";
 import type { RegistryApi } from "../../../client/schemas/registry/registry-api.ts";
 import { LiveSite } from "../../harness/live-site.ts";
 import { appendToMirror, withAdminOf, withRegistryOf } from "../clients.ts";
-import { unpack } from "./archive.ts";
+import { plainClusterOption, unpack } from "./archive.ts";
 import { fixtureOf } from "./fixtures.ts";
 import { ENCODED, LEVEL, MIRRORED, PROMOTED, SCHEMAS, SOFT_DELETED, UP_OPTIONS } from "./migrated.ts";
 
@@ -73,7 +73,7 @@ async function expectContent(): Promise<number> {
 test("a data directory of 0.4.0 opens with its schemas, its mirrored topic and its promoted topic", async () => {
   unpack(fixtureOf("dcda1dd", "migrated.tar.gz"), site);
   expect(readFileSync(path.join(site.folder, "controller", "journal")).includes('"format":9')).toBe(true);
-  await site.started(...UP_OPTIONS);
+  await site.started(...UP_OPTIONS, ...plainClusterOption(site));
   expect(await expectContent()).toBe(SCHEMAS.length + 1);
 });
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
 import { LiveSite } from "../../harness/live-site.ts";
-import { unpack } from "./archive.ts";
+import { plainClusterOption, unpack } from "./archive.ts";
 import { fixtureOf, WRITERS } from "./fixtures.ts";
 import { GROUP, OPEN_ID, TOPIC } from "./transactional.ts";
 
@@ -17,7 +17,7 @@ test.each(WRITERS)(
   "written by %s: transactions open as they were left, and the open one ends by its time-out",
   async (writer) => {
     unpack(fixtureOf(writer, "transactional.tar.gz"), site);
-    await site.started("--brokers", "1");
+    await site.started(...plainClusterOption(site));
     expect(await site.json("transactions", "show", "done-1")).toMatchObject({ state: "CompleteAbort" });
     await until(async () => (await site.json<unknown[]>("transactions", "list", "--open")).length === 0);
     expect(await site.json("transactions", "show", OPEN_ID)).toMatchObject({ state: "CompleteAbort" });
