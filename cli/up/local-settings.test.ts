@@ -94,7 +94,9 @@ describe("without settings in identity.json, a start without a Cluster", () => {
       for (const name of ["controller", "broker-0"]) writeFileSync(at(`run/${name}.json`), "");
       mkdirSync(path.dirname(at(file)), { recursive: true });
       writeFileSync(at(file), "record");
-      expect(await errorOf()).toMatch(/^tidemark: .* has records but no readable settings.* once with -f FILE.*\n$/);
+      expect(await errorOf()).toMatch(
+        /^tidemark: .* has records but no readable settings.* once with its Cluster in -f.*\n$/,
+      );
       await configAfter(...cluster);
       expect(await configAfter()).toMatchObject(UNLIMITED);
     },

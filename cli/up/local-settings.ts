@@ -110,11 +110,11 @@ export class LocalSettings {
     const cluster = settingsInOptionsFiles(folder, identity, { isContainer, variables });
     if (cluster !== null) return { ...NO_SETTINGS, cluster };
     if (!mayHaveRecords(folder, identity)) return NO_SETTINGS;
-    const how = isContainer ? "mount a file in /etc/tidemark once" : "start it once with -f FILE";
+    const how = isContainer ? "mount its Cluster in /etc/tidemark once" : "start it once with its Cluster in -f";
     throw new TidemarkError(
       "BAD_INPUT",
-      `${folder} has records but no readable settings, and the default retention could delete them; ${how}, ` +
-        `with a Cluster named ${identity.name} that has replicas: ${identity.ports.kafka.length} and your spec.config`,
+      `${folder} has records but no readable settings, and the default retention could delete them; ${how}; ` +
+        `if it never had a Cluster, write one with name: ${identity.name} and replicas: ${identity.ports.kafka.length}`,
     );
   }
 
