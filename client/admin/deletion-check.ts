@@ -10,8 +10,9 @@ import {
   PROTECTING_KEYS,
   retainsLess,
 } from "#contract/record-deletion-risk.ts";
+import { MIN_ISR_KEY } from "#contract/size-defaults.ts";
 import { describeLogDirs } from "#protocol/apis/35-describe-log-dirs.ts";
-import type { AdminClient } from "./admin-client.ts";
+import type { AdminClient, ClusterView } from "./admin-client.ts";
 import { changedValues } from "./changed-values.ts";
 import { alterConfigs, type ConfigChanges, type ConfigEntry, configsOf, configsOfTopics } from "./config-requests.ts";
 import { knownOffsets, unknownOffsetLines } from "./known-offsets.ts";
@@ -125,8 +126,21 @@ async function withoutEmptyTopics(client: AdminClient, candidates: readonly Enda
   const byTopic = Map.groupBy(offsets, ({ topic }) => topic);
   const isEmpty = (topic: string): boolean =>
     byTopic.get(topic)?.every(({ beginning, end }) => end !== null && beginning === end) === true;
+  const stalled = await topicsBelowMinIsr(client, new Map([...topics].filter(([topic]) => isEmpty(topic))));
+  const doubts = stalled.map((topic) => `topic ${topic} is below min ISR, and may have uncommitted records`);
   return {
-    endangered: candidates.filter(({ topic }) => !isEmpty(topic)),
-    unknown: unknownOffsetLines(offsets)[0] ?? null,
+    endangered: candidates.filter(({ topic }) => !isEmpty(topic) || stalled.includes(topic)),
+    unknown: unknownOffsetLines(offsets)[0] ?? doubts[0] ?? null,
   };
+}
+
+/** Their leaders accept records with `acks=1`, which the end offset omits until the ISR has grown again. */
+async function topicsBelowMinIsr(client: AdminClient, topics: ClusterView["topics"]): Promise<string[]> {
+  const leastIsrOf = (topic: string): number =>
+    topics.get(topic)!.reduce((least, { isr, replicas }) => {
+      return isr.length < replicas.length ? Math.min(least, isr.length) : least;
+    }, Infinity);
+  const shrunk = [...topics.keys()].filter((topic) => leastIsrOf(topic) < Infinity);
+  const configs = await configsOfTopics(client, { topics: shrunk, keys: [MIN_ISR_KEY] });
+  return shrunk.filter((topic) => leastIsrOf(topic) < Number(configs.get(topic)?.[0]?.value ?? Infinity));
 }

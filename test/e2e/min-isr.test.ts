@@ -49,11 +49,15 @@ describe("four brokers, three replicas, and the broker of one replica is down", 
     writeFileSync(file, RESOURCES);
     run = await site.started("-f", file, "--no-restart");
     for (const to of ["strict", "usual"]) await site.produce(to, linesOf(10));
+    for (const minIsr of [3, 4]) {
+      const options = ["--partitions", "1", "--replication-factor", "4", "--config", `min.insync.replicas=${minIsr}`];
+      await site.json("topics", "create", `empty-${minIsr}`, ...options);
+    }
     const [strict, usual] = [await site.partition("strict"), await site.partition("usual")];
     down = strict?.replicas.find((id) => usual?.replicas.includes(id)) ?? -1;
     site.killBroker(down);
     await until(async () => {
-      const rows = [await site.partition("strict"), await site.partition("usual")];
+      const rows = await Promise.all(["strict", "usual", "empty-3", "empty-4"].map((name) => site.partition(name)));
       return rows.every((row) => row !== null && row.leader >= 0 && !row.isr.includes(down as never));
     });
   });
@@ -72,6 +76,13 @@ describe("four brokers, three replicas, and the broker of one replica is down", 
   test("with min ISR 3, acks=1 is accepted while consumers stand still", async () => {
     await site.produce("strict", linesOf(5, 100), "--acks", "1");
     expect(await site.consume("strict")).toEqual(linesOf(10));
+  });
+
+  test("`configs set` does not take a topic whose only records are uncommitted for empty", async () => {
+    const shorten = (name: string) => site.told("configs", "set", "--topic", name, "retention.ms=60000");
+    await site.produce("empty-4", linesOf(1), "--acks", "1");
+    expect((await shorten("empty-4")).err).toMatch(/is below min ISR.*add --yes/);
+    expect(await shorten("empty-3")).toMatchObject({ code: 0 });
   });
 
   test("with min ISR 2, acks=all and acks=1 are accepted and readable", async () => {
