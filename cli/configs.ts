@@ -45,6 +45,8 @@ function resourceOf({ topic, broker, group }: ConfigOptions): ConfigResource {
   return { kind: "broker", name: broker === "all" ? "" : broker! };
 }
 
+const optionOf = ({ kind, name }: ConfigResource): string => `--${kind} ${name || "all"}`;
+
 /** `tidemark configs show`: what is set, with `--all` what is in force. */
 export async function showConfigs(options: ConfigOptions & { readonly all?: boolean }): Promise<void> {
   endWithReader();
@@ -79,27 +81,33 @@ async function keysNotSet(client: AdminClient, resource: ConfigResource, keys: r
   return keys.filter((key) => !liftsThrottles(key) && !own.some(({ name }) => name === key));
 }
 
-/** @throws TidemarkError REFUSED if the change may delete records, and the user does not confirm it. */
-async function confirmDeletion(client: AdminClient, options: ConfigOptions, changes: ConfigChanges): Promise<void> {
-  const check = await checkDeletion(client, resourceOf(options), changes);
+/**
+ * Asks if the change may delete records, or the profile is protected.
+ * @throws TidemarkError REFUSED if the user does not confirm.
+ */
+async function confirmChange(client: AdminClient, options: ConfigOptions, changes: ConfigChanges): Promise<void> {
+  const resource = resourceOf(options);
+  const check = await checkDeletion(client, resource, changes);
   const warning = deletionWarning(check, { durationText, bytesText });
-  if (warning === null) return;
-  if (!isInteractive(options.output)) {
+  if (warning === null && options.isProtected !== true) return;
+  if (warning !== null && !isInteractive(options.output)) {
     throw new TidemarkError("REFUSED", `nothing was changed, because this change ${warning}; add --yes to apply it`);
   }
-  if (!(await isConfirmed(`This change ${warning}. Apply it?`, options, client))) {
-    throw new TidemarkError("REFUSED", "nothing was changed");
-  }
+  const question =
+    warning === null
+      ? `The profile is protected. Change ${changes.map(([key]) => key).join(", ")} for ${optionOf(resource)}?`
+      : `This change ${warning}. Apply it?`;
+  if (!(await isConfirmed(question, options, client))) throw new TidemarkError("REFUSED", "nothing was changed");
 }
 
 async function change(options: ConfigOptions, changes: ConfigChanges): Promise<void> {
   const resource = resourceOf(options);
   await withAdmin(options, async (client) => {
-    if (options.yes !== true) await confirmDeletion(client, options, changes);
+    if (options.yes !== true) await confirmChange(client, options, changes);
     const unset = changes.flatMap(([key, value]) => (value === null ? [key] : []));
     const unchanged = await keysNotSet(client, resource, unset);
     await alterConfigs(client, resource, changes);
-    const owner = `--${resource.kind} ${resource.name || "all"}`;
+    const owner = optionOf(resource);
     for (const key of unchanged) warn(`warning: ${key} was not set for ${owner}; see \`tidemark configs show\``);
     if (unset.length === 0) await warnIfMisspelt(client, { kind: "group", name: options.group, undo: "configs unset" });
   });

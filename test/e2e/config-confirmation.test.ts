@@ -67,22 +67,38 @@ test("--yes applies the change", async () => {
   expect(await shown("orders")).toContain("7200000");
 });
 
+const WARNING = "This change can delete records older than 1h in topic archive. Apply it?";
+const env = { XDG_CONFIG_HOME: path.join(site.folder, "config") };
+const onLinux = process.platform === "linux" ? test : test.skip;
+
 /** `script` of util-linux gives the command a pseudo-terminal. */
-async function answered(answer: string, line: string): Promise<number | null> {
-  const words = [process.execPath, "cli/main.ts", "configs", ...line.split(" "), "--data", site.folder];
+async function answered(answer: string, args: readonly string[], question = WARNING): Promise<number | null> {
+  const line = [process.execPath, "cli/main.ts", "configs", ...args].map(shellWord).join(" ");
   const log = path.join(site.folder, "typescript");
-  const run = new Run(["-qec", words.map(shellWord).join(" "), log], { command: { file: "script", args: [] } });
-  await run.says("This change can delete records older than 1h in topic archive. Apply it? [y/N] ");
+  const run = new Run(["-qec", line, log], { command: { file: "script", args: [] }, env });
+  await run.says("[y/N] ");
   run.process.stdin!.write(answer);
+  expect(run.out).toContain(`${question} [y/N] `);
   return run.exit();
 }
 
-(process.platform === "linux" ? test : test.skip)("on a terminal, only the answer yes applies the change", async () => {
-  const line = "set --topic archive retention.ms=3600000";
-  for (const answer of ["\n", "no\n", "\x04", "\x03"]) expect(await answered(answer, line)).not.toBe(0);
+onLinux("on a terminal, only the answer yes applies the change", async () => {
+  const args = ["set", "--topic", "archive", "retention.ms=3600000", "--data", site.folder];
+  for (const answer of ["\n", "no\n", "\x04", "\x03"]) expect(await answered(answer, args)).not.toBe(0);
   expect(await shown("archive")).not.toContain("3600000");
-  expect(await answered("y\n", line)).toBe(0);
+  expect(await answered("y\n", args)).toBe(0);
   expect(await shown("archive")).toContain("3600000");
+});
+
+onLinux("a protected profile asks once, whether or not records are endangered", async () => {
+  const file = path.join(site.folder, "client.properties");
+  const profile = ["prod", "--bootstrap", site.clusterFile().brokers[0]!.kafka, "--command-config", file];
+  expect(await new Run(["profiles", "set", ...profile, "--protected"], { env }).told()).toMatchObject({ code: 0 });
+  const set = (value: string): string[] => ["set", "--topic", "archive", `retention.ms=${value}`, "--profile", "prod"];
+  const question = "The profile is protected. Change retention.ms for --topic archive?";
+  expect(await answered("no\n", set("-1"), question)).toBe(1);
+  expect(await answered("y\n", set("-1"), question)).toBe(0);
+  expect(await answered("y\n", set("3600000"))).toBe(0);
 });
 
 test("a user who cannot see whether topics have records must confirm a shorter retention", async () => {
