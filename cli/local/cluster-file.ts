@@ -56,8 +56,8 @@ export interface Identity {
   /** It was started with `--secure`: that counts wherever a Cluster does not say `security`. */
   readonly isSecure?: true;
   /**
-   * Every start rewrites the identity with only the fields that it knows. After a start of 0.7.0 this field is therefore
-   * absent, and never stale.
+   * Every start rewrites the identity with only the fields that it knows. After a start of 0.7.0 this field is
+   * therefore absent, and never stale.
    */
   readonly settings?: StoredSettings;
   /** From `--store`. It contains no credentials. */
