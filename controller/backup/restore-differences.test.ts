@@ -61,6 +61,8 @@ test("a single restored topic keeps the default retention of its restore point",
     warnings: [expect.stringContaining("lowered to 1"), expect.stringContaining("=-1")],
   });
   expect(cluster.topic().config).toEqual({ "retention.ms": "-1" });
+  // No operator resets it, even if a rollback precedes the adoption.
+  expect(cluster.topic().copiedConfig).toEqual({ "retention.ms": "-1" });
 });
 
 test("a capped replication factor and min ISR return with a new broker, unless a factor was chosen", async () => {
