@@ -47,9 +47,9 @@ export function exitWith(code: number, error: unknown): never {
 
 /** A reader of our output that has seen enough (`| head`) ends the command quietly, after `cleanUp`. */
 export function endWithReader(cleanUp?: () => Promise<void>): void {
-  process.stdout.on("error", async (error: NodeJS.ErrnoException) => {
-    if (cleanUp !== undefined) await cleanUp();
-    if (error.code === "EPIPE") process.exit(0);
-    exitWith(FAILED, error);
+  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+    const exit = (): never => (error.code === "EPIPE" ? process.exit(0) : exitWith(FAILED, error));
+    if (cleanUp === undefined) exit();
+    else void cleanUp().then(exit);
   });
 }

@@ -100,7 +100,7 @@ function base64In(given: Given, name: string): Buffer | RecordFault {
   return typeof text === "string" ? fromBase64(name, text) : new RecordFault(`${name} must be a string`);
 }
 
-/** The bytes of the base64 form, if a read of them gives the other form. Otherwise either form may be the edited one. */
+/** The bytes of the base64 form, if a read of them gives the other form. Otherwise either may be the edited one. */
 function* agreedBytesOf(given: Given, field: Field, format: Format): Generator<void, Buffer | RecordFault> {
   const { text, base64 } = NAMES[field];
   const readable = bytesOf(given, field, format);

@@ -17,8 +17,8 @@ interface Texts {
 type Member = readonly [key: string, text: string];
 
 /**
- * Whether two valid, compact JSON texts have the same value. The order of members, escapes and the spelling of numbers may
- * differ; a number that has lost digits is another value. Steps for `TimeSlices.run`.
+ * Whether two valid, compact JSON texts have the same value. The order of members, escapes and the spelling of
+ * numbers may differ; a number that has lost digits is another value. Steps for `TimeSlices.run`.
  */
 export function* isSameJson(texts: Texts): Generator<void, boolean> {
   if (texts.given === texts.stored) return true;

@@ -11,7 +11,7 @@ import type { ReaderGroup } from "./reader.ts";
 /** The offsets of a group without members expire `offsets.retention.minutes` after their last commit. */
 const RENEWAL_MS = 60 * 60 * 1000;
 
-/** The group of a reader with `commit=confirmed`. The stream commits no progress; it only keeps offsets from expiring. */
+/** The group of a reader with `commit=confirmed`. It commits no progress, and only keeps offsets from expiring. */
 export function confirmedGroup({ broker: { clock } }: ApiContext, offsets: GroupOffsets): ReaderGroup {
   let renewedMs = clock.monotonic();
   return {
