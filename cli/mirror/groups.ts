@@ -5,7 +5,12 @@ import { pause } from "../../client/retry-budget.ts";
 import { type ComparedGroups, compareGroups, OWN_GROUPS } from "../../mirror/groups/compare.ts";
 import type { OffsetPair } from "../../mirror/groups/group-comparison.ts";
 import { type GroupReturn, planReturns, returnGroup } from "../../mirror/groups/group-return.ts";
-import { awaitedFor, uncopiedTopics, unselectedTopicWarnings } from "../../mirror/groups/group-wait.ts";
+import {
+  awaitedFor,
+  checkGroupConfigs,
+  uncopiedTopics,
+  unselectedTopicWarnings,
+} from "../../mirror/groups/group-wait.ts";
 import { type GroupClusters, sourcedTopics } from "../../mirror/groups/logs.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { withAdmin } from "../client/with-admin.ts";
@@ -56,10 +61,11 @@ async function poll(clusters: GroupClusters, ids: readonly string[]): Promise<Co
   try {
     const stableTopics = new Set((await sourcedTopics(clusters)).map(({ name }) => name));
     const compared = await compareGroups(clusters, { ids, stableTopics, includesPromoted: true });
+    const configWarnings = await checkGroupConfigs(clusters, compared);
     const awaited = ids.map((id) => ({ id, reason: awaitedFor(id, compared) })).find(({ reason }) => reason !== null);
     const { id, reason } = awaited ?? (await uncopiedTopics(clusters, compared))[0] ?? {};
     if (id !== undefined) return `group ${id}: ${reason}`;
-    for (const warning of await unselectedTopicWarnings(clusters, ids)) warn(warning);
+    for (const warning of [...configWarnings, ...(await unselectedTopicWarnings(clusters, ids))]) warn(warning);
     return compared;
   } catch (error) {
     if (isTidemarkError(error) && error.isRetriable) return `a cluster: ${error.message}`;

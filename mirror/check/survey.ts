@@ -113,7 +113,7 @@ async function tokenCountOf(source: AdminClient): Promise<number> {
 }
 
 /** Brokers before Kafka 4.1 list only telemetry subscriptions, and those before 3.7 nothing. */
-async function configResourcesOf(source: AdminClient): Promise<Map<number, string[]>> {
+export async function configResourcesOf(source: AdminClient): Promise<Map<number, string[]>> {
   if (!(await source.call(async (kafka) => kafka.isAdvertised(listConfigResources)))) return new Map();
   const { configResources } = await source.request(listConfigResources, (version) => ({
     resourceTypes: version === 0 ? [] : [resourceTypes.group, resourceTypes.clientMetrics],

@@ -3,6 +3,7 @@ import { byTopic } from "../../client/topic-partition.ts";
 import { isSelectedTopic } from "../metadata/topic-plan.ts";
 import type { ComparedGroups } from "./compare.ts";
 import { Coordinators } from "./coordinators.ts";
+import { type ConfigFinding, compareGroupConfigs } from "./group-configs.ts";
 import { pairsText, unreadableIssue } from "./group-issues.ts";
 import type { GroupClusters } from "./logs.ts";
 import { readSource } from "./read-groups.ts";
@@ -31,6 +32,19 @@ export function awaitedFor(id: string, { groups, transientIssues }: ComparedGrou
   }
   if (group.pending.length === 0) return null;
   return `its offsets are not copied yet (${pairsText(group.pending)}); the mirror must run, and select this group`;
+}
+
+/**
+ * Returns a warning for each share group whose configs are unknown.
+ * @throws TidemarkError if a group must not start with the target's configs.
+ */
+export async function checkGroupConfigs(clusters: GroupClusters, { groups }: ComparedGroups): Promise<string[]> {
+  const ids = groups.flatMap(({ id, kind }) => (kind === "share" ? id : []));
+  const findings = await compareGroupConfigs(clusters, ids);
+  const textOf = ({ id, message, remedy }: ConfigFinding): string => `group ${id}: ${message}; ${remedy}`;
+  const failures = findings.filter(({ verdict }) => verdict !== "unknown");
+  if (failures.length > 0) throw new TidemarkError("REFUSED", failures.map(textOf).join("; "));
+  return findings.map(textOf);
 }
 
 /** The compared groups that also have offsets of a selected topic which is not copied, such as a failed one. */

@@ -5,13 +5,16 @@ import { readEach } from "../../client/schemas/registry/read-each.ts";
 import { byTopic, topicPartitionKey } from "../../client/topic-partition.ts";
 import { readGroups } from "../groups/compare.ts";
 import type { GroupComparison, OffsetPair } from "../groups/group-comparison.ts";
+import { compareGroupConfigs } from "../groups/group-configs.ts";
 import { pairsText } from "../groups/group-issues.ts";
 import { isCopied } from "../groups/logs.ts";
 import type { GroupReading } from "../groups/offset-plan.ts";
-import { type Difference, ofIssue, orUnverified, pending, unverified } from "./differences.ts";
+import { type Difference, different, ofIssue, orUnverified, pending, unverified } from "./differences.ts";
 import { judgeGroup } from "./group-offsets.ts";
 import type { TopicPair } from "./topic-match.ts";
 import { settled, type Verification } from "./verification.ts";
+
+export const CONFIG_DIFFERS = "GroupConfigDiffers";
 
 const groupNamed = (name: string) => ({ kind: "group", name }) as const;
 
@@ -76,6 +79,15 @@ async function consumedTopics(admin: GroupAdmin, { id, inSource, source }: Group
   return [...byTopic(isKnown ? assigned : [...assigned, ...source]).keys()];
 }
 
+async function configDifferences(verification: Verification, ids: readonly string[]): Promise<Difference[]> {
+  return (await compareGroupConfigs(verification, ids)).flatMap(({ id, verdict, message, remedy }) => {
+    if (verdict === "different") return different(groupNamed(id), CONFIG_DIFFERS, { message, remedy });
+    if (verdict === "unverified") return unverified(groupNamed(id), message, remedy);
+    verification.notCompared.add("share group configs (DescribeConfigs on the groups)");
+    return [];
+  });
+}
+
 export async function groupDifferences(verification: Verification, pairs: readonly TopicPair[]): Promise<Difference[]> {
   const { settings, counts } = verification;
   if (settings.groups.length === 0) return [];
@@ -87,7 +99,8 @@ export async function groupDifferences(verification: Verification, pairs: readon
     if (omitted.length > 0) return omitted;
     const admin = new GroupAdmin(verification.source);
     const verdicts = await readEach(readings, async (reading) => {
-      return { id: reading.id, ...judgeGroup(reading, logs, await consumedTopics(admin, reading)) };
+      const isShare = reading.inSource?.kind === "share";
+      return { id: reading.id, isShare, ...judgeGroup(reading, logs, await consumedTopics(admin, reading)) };
     });
     const compared = verdicts.filter(({ isCompared }) => isCompared);
     const ids = [...compared, ...unreadable].map(({ id }) => id);
@@ -106,7 +119,10 @@ export async function groupDifferences(verification: Verification, pairs: readon
       return pending(groupNamed(group.id), "OffsetsDiffer", detail + pairsText(offsets));
     });
     const unread = [...listIssues, ...unreadable.flatMap(({ issues }) => issues)].map(differenceOf);
-    return [...unread, ...compared.flatMap((one) => one.differences), ...behind, ...unmatched(settings.groups, ids)];
+    const shares = compared.flatMap(({ id, isShare }) => (isShare ? id : []));
+    const ofConfigs = await orUnverified(groupNamed("*"), configDifferences(verification, shares));
+    const ofOffsets = [...compared.flatMap((one) => one.differences), ...behind];
+    return [...unread, ...ofOffsets, ...ofConfigs, ...unmatched(settings.groups, ids)];
   };
   return settled(verification, () => orUnverified(groupNamed("*"), compare()));
 }

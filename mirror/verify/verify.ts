@@ -5,7 +5,7 @@ import { mirrorReport } from "../../client/admin/mirror-reports.ts";
 import { targetStatus } from "../metadata/clusters.ts";
 import { aclDifferences } from "./acls.ts";
 import { accepts, type Difference, KINDS, type Kind, orUnverified } from "./differences.ts";
-import { groupDifferences } from "./groups.ts";
+import { CONFIG_DIFFERS, groupDifferences } from "./groups.ts";
 import { partitionsOf, recordDifferences } from "./records.ts";
 import { schemaDifferences } from "./schemas.ts";
 import { settingDifferences } from "./settings.ts";
@@ -38,7 +38,7 @@ async function withReportedRemedies({ target }: Verification, differences: Diffe
   });
 }
 
-function omissionsOf(verification: Verification, pairs: readonly TopicPair[]): string[] {
+function omissionsOf(verification: Verification, pairs: readonly TopicPair[], found: readonly Difference[]): string[] {
   const { settings, registries, isFull, notCompared } = verification;
   const hasAllGroups = settings.groups.includes("*") && !settings.groups.some(isExclusion);
   return [
@@ -50,7 +50,7 @@ function omissionsOf(verification: Verification, pairs: readonly TopicPair[]): s
     ...(settings.copiesAcls ? [] : ["ACLs (--acls)"]),
     "users",
     "quotas",
-    "replication, broker and group settings",
+    `replication, broker and ${found.some(({ reason }) => reason === CONFIG_DIFFERS) ? "other " : ""}group settings`,
   ];
 }
 
@@ -84,5 +84,5 @@ export async function verifyMirror(options: VerifyOptions): Promise<VerifyResult
     return isAccepted ? { ...one, verdict: "accepted" } : one;
   });
   const isVerified = differences.every(({ verdict }) => verdict === "documented" || verdict === "accepted");
-  return { isVerified, counts, differences, notCompared: omissionsOf(verification, pairs) };
+  return { isVerified, counts, differences, notCompared: omissionsOf(verification, pairs, differences) };
 }
