@@ -91,9 +91,9 @@ async function incompatibilities(
     schema: sourceOf(state, schemaOf(state, one)),
   }));
   const directions = { backward: !level.startsWith("FORWARD"), forward: !level.startsWith("BACKWARD") };
-  // A subject's versions can differ in their units. No new schema could then match all of them.
-  const unitsVersion = findVersion(state, submission) === undefined ? versions[0]!.version : undefined;
-  return run(execution, { kind: "compare", schema: source, versions, ...directions, unitsVersion });
+  // A subject's versions can differ in their units and integer types. No new schema could then match all of them.
+  const valuesVersion = findVersion(state, submission) === undefined ? versions[0]!.version : undefined;
+  return run(execution, { kind: "compare", schema: source, versions, ...directions, valuesVersion });
 }
 
 /** The outcome of a registration that changes nothing, or null. It does not have to wait for other changes. */

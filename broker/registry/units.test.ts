@@ -37,6 +37,20 @@ test("a subject whose versions differ in their scale keeps them, and continues w
   expect(await scene.register(subject, amount(4, 12))).toBe(3);
 });
 
+test("a Protobuf field must hold the values of the latest version only", async () => {
+  const register = (type: string, more = ""): Promise<number> =>
+    scene.register("ids", {
+      ...avro(`syntax = "proto3"; message M { ${type} id = 1; ${more} }`),
+      schemaType: "PROTOBUF",
+    });
+  expect([await register("int64"), await register("int32")]).toEqual([2, -409]);
+  await scene.ask({ operation: "setConfig", subject: "ids", level: "NONE" });
+  expect(await register("int32")).toBe(3);
+  await scene.ask({ operation: "setConfig", subject: "ids", level: "BACKWARD_TRANSITIVE" });
+  expect([await register("int32", "bool b = 2;"), await register("int64", "bool b = 2;")]).toEqual([4, 5]);
+  expect(await register("int32")).toBe(3);
+});
+
 test("an import may change a scale", async () => {
   await scene.ask({ operation: "setMode", subject, mode: "IMPORT", force: true });
   expect(await scene.register(subject, avro(amount(4), { id: 7, version: 2 }))).toBe(7);

@@ -20,8 +20,8 @@ export type SchemaJob =
       readonly backward: boolean;
       /** Each version must read the data of the new schema. */
       readonly forward: boolean;
-      /** The version whose scales and time units the new schema must keep. */
-      readonly unitsVersion?: number | undefined;
+      /** The version that is compared with `comparesValues`. */
+      readonly valuesVersion?: number | undefined;
     };
 
 /** Two schemas are the same if `fingerprint` is equal, and either `form` differs or `formFingerprint` is equal too. */

@@ -63,12 +63,12 @@ function compare(job: SchemaJob & { kind: "compare" }, language: SchemaLanguage<
       return [`${problem} (SCHEMA_TYPE_CHANGED). To make it compatible, keep the type, or use another subject.`];
     }
     const old = language.parse(schema);
-    const comparesUnits = version === job.unitsVersion;
+    const comparesValues = version === job.valuesVersion;
     const backward = job.backward
-      ? language.incompatibilities({ reader: parsed, writer: old, changed: "reader", comparesUnits })
+      ? language.incompatibilities({ reader: parsed, writer: old, changed: "reader", comparesValues })
       : [];
     const forward = job.forward
-      ? language.incompatibilities({ reader: old, writer: parsed, changed: "writer", comparesUnits })
+      ? language.incompatibilities({ reader: old, writer: parsed, changed: "writer", comparesValues })
       : [];
     const messages = [
       ...backward.map((found) => messageOf(`The new schema cannot read data of version ${version}`, found)),

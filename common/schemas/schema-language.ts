@@ -55,7 +55,7 @@ export interface SchemaLanguage<Parsed> {
     readonly reader: Parsed;
     readonly writer: Parsed;
     readonly changed: "reader" | "writer";
-    /** Also reports a decimal or a time that the reader would read in another unit (units.ts). */
-    readonly comparesUnits?: boolean;
+    /** Also reports a value that the reader would read in another unit (units.ts), truncate or drop. */
+    readonly comparesValues?: boolean;
   }): Incompatibility[];
 }

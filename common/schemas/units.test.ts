@@ -6,7 +6,7 @@ function messages(type: SchemaType, [old, next]: readonly unknown[], direction =
   const [before, schema] = [old, next].map((json) => ({ type, text: JSON.stringify(json), references: [] }));
   const [backward, forward] = [direction === "backward", direction === "forward"];
   const versions = [{ version: 1, schema: before! }];
-  const result = runSchemaJob({ kind: "compare", schema: schema!, versions, backward, forward, unitsVersion: 1 });
+  const result = runSchemaJob({ kind: "compare", schema: schema!, versions, backward, forward, valuesVersion: 1 });
   return result.kind === "done" ? result.value : [result.message];
 }
 

@@ -38,7 +38,7 @@ export async function compareUnits(
   assert.equal(isKept.length, pairs.length);
   const differences = pairs.flatMap((pair, at) => {
     const [reader, writer] = pair.map((text) => avro.parse({ text, references: [] }));
-    const found = avro.incompatibilities({ reader: reader!, writer: writer!, changed: "reader", comparesUnits: true });
+    const found = avro.incompatibilities({ reader: reader!, writer: writer!, changed: "reader", comparesValues: true });
     return (found.length === 0) === isKept[at] ? [] : `${pair.join(" reads ")}: Java keeps the value: ${isKept[at]}`;
   });
   return { pairs: pairs.length, differences };

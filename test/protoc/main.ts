@@ -1,6 +1,7 @@
 /*
  * node test/protoc/main.ts [--seed N] [--files N]
  * Compares verdicts, descriptors and printed text with protoc's, for examples, generated files and mutations of both.
+ * Also compares the compatibility of fields with the values that protoc decodes.
  */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -20,6 +21,7 @@ import { generatedFile, mutatedFile } from "#schemas/protobuf/testing/generated-
 import { toleratedViolationOf } from "#schemas/protobuf/validation.ts";
 import { installFromConda } from "../harness/kubernetes/from-conda.ts";
 import { cacheFolder } from "../harness/kubernetes/settings.ts";
+import { compareValues } from "./values.ts";
 
 const VERSION = "7.35.1";
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -126,6 +128,11 @@ for (let seed = Number(values.seed); seed < Number(values.seed) + Number(values.
     check(`seed ${seed}, mutated`, mutatedFile(original, random));
   }
 }
+const fields = compareValues({ protoc: path.join(installed, "bin", "protoc"), directory });
+for (const difference of fields.differences) say(difference);
+say(
+  `protoc's values confirm ${fields.pairs - fields.differences.length} of ${fields.pairs} verdicts on changed fields`,
+);
 say(`protoc agrees on ${counts.valid} valid and ${counts.invalid} invalid files, and differs on ${counts.different}`);
 say(`it rejects the value of a custom option, which is not checked here, in ${counts.customOptions} more`);
-process.exitCode = counts.different === 0 ? 0 : 1;
+process.exitCode = counts.different + fields.differences.length === 0 ? 0 : 1;

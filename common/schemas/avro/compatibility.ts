@@ -41,10 +41,10 @@ type Findings = readonly Incompatibility[];
 
 /** Avro's schema resolution, with the verdicts of Apache Avro's `SchemaCompatibility`, which compares no units. */
 export function avroIncompatibilities(
-  pair: Pair<AvroSchema> & Pick<Place, "changed"> & { readonly comparesUnits?: boolean },
+  pair: Pair<AvroSchema> & Pick<Place, "changed"> & { readonly comparesValues?: boolean },
 ): Incompatibility[] {
-  const { reader, writer, changed, comparesUnits = false } = pair;
-  const found = new Comparison({ comparesUnits }).types(
+  const { reader, writer, changed, comparesValues = false } = pair;
+  const found = new Comparison({ comparesValues }).types(
     { reader: reader.type, writer: writer.type },
     { path: "", changed },
     0,
@@ -71,10 +71,10 @@ class Comparison {
   readonly #results = new Map<NamedType, Map<NamedType, Result>>();
   readonly #compatiblePairs: Pair<NamedType>[] = [];
   readonly #indexes = new Map<UnionType, Map<string, AvroType[]>>();
-  readonly #comparesUnits: boolean;
+  readonly #comparesValues: boolean;
 
-  constructor({ comparesUnits }: { comparesUnits: boolean }) {
-    this.#comparesUnits = comparesUnits;
+  constructor({ comparesValues }: { comparesValues: boolean }) {
+    this.#comparesValues = comparesValues;
   }
 
   types({ reader, writer }: Pair, place: Place, depth: number): Findings {
@@ -95,7 +95,7 @@ class Comparison {
   }
 
   #units(types: Pair, place: Place): Findings {
-    if (!this.#comparesUnits) return [];
+    if (!this.#comparesValues) return [];
     const [reader, writer] = [unitOf(types.reader), unitOf(types.writer)];
     return reader === null || writer === null || reader === writer ? [] : [unitMismatch({ reader, writer }, place)];
   }

@@ -39,11 +39,11 @@ export class Comparison {
   readonly #open = new Map<string, boolean>();
   /** The compatible pairs, in the order of their results. */
   readonly #accepted: string[] = [];
-  readonly #comparesUnits: boolean;
+  readonly #comparesValues: boolean;
   #depth = 0;
 
-  constructor({ comparesUnits }: { comparesUnits: boolean }) {
-    this.#comparesUnits = comparesUnits;
+  constructor({ comparesValues }: { comparesValues: boolean }) {
+    this.#comparesValues = comparesValues;
   }
 
   /** Empty if `reader` accepts every value that is valid under all of `writers`. */
@@ -135,7 +135,7 @@ export class Comparison {
   #compareKeywords(reader: Subschema, writer: Parts): readonly Finding[] {
     const types = reader.types & typesOf(writer);
     const context: RuleContext = { reader, writer, types, analysis: this.#analysis, compare: this.compare };
-    const units = this.#comparesUnits ? compareUnits(context) : [];
+    const units = this.#comparesValues ? compareUnits(context) : [];
     if (types === 0 && reader.isConnectBytes && writer.some((part) => part.isConnectBytes)) return units;
     if (types === 0) return compareTypes(context);
     return [

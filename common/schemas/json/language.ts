@@ -33,8 +33,8 @@ export const jsonSchema: SchemaLanguage<JsonSchema> = {
     };
   },
   print: ({ json }) => printJson(json),
-  incompatibilities: ({ reader, writer, changed, comparesUnits = false }) =>
-    new Comparison({ comparesUnits })
+  incompatibilities: ({ reader, writer, changed, comparesValues = false }) =>
+    new Comparison({ comparesValues })
       .compare(reader.root, [writer.root])
       .map((finding) => incompatibilityOf(finding, changed)),
 };

@@ -4,10 +4,10 @@ import { protobuf } from "./language.ts";
 
 type Source = string | SchemaSource;
 
-function compare(writer: Source, reader: Source, changed: "reader" | "writer" = "reader") {
+function compare(writer: Source, reader: Source, changed: "reader" | "writer" = "reader", comparesValues = false) {
   const parse = (source: Source) =>
     protobuf.parse(typeof source === "string" ? { text: source, references: [] } : source);
-  return protobuf.incompatibilities({ reader: parse(reader), writer: parse(writer), changed });
+  return protobuf.incompatibilities({ reader: parse(reader), writer: parse(writer), changed, comparesValues });
 }
 const rules = (writer: Source, reader: Source): string =>
   compare(writer, reader)
@@ -69,6 +69,31 @@ test.each<[first: string, second: string, backward: string, forward: string, syn
   ["A a = 1;", "A a = 1 [features.message_encoding = DELIMITED];", "FIELD_KIND_CHANGED", "FIELD_KIND_CHANGED", edition],
 ])("{ %s } and { %s }", (...[first, second, backward, forward, syntax = proto3]) => {
   expect([rules(syntax(first), syntax(second)), rules(syntax(second), syntax(first))]).toEqual([backward, forward]);
+});
+
+const [NARROWED, SINGULAR] = ["FIELD_TYPE_NARROWED", "REPEATED_FIELD_READ_AS_SINGULAR"];
+
+test.each<[first: string, second: string, backward: string, forward: string]>([
+  ["int32 a = 1;", "int64 a = 1;", "", NARROWED],
+  ["uint32 a = 1;", "int64 a = 1;", "", NARROWED],
+  ["int32 a = 1;", "uint64 a = 1;", NARROWED, NARROWED],
+  ["fixed64 a = 1;", "sfixed64 a = 1;", NARROWED, NARROWED],
+  ["bool a = 1;", "int32 a = 1;", "", NARROWED],
+  ["string a = 1;", "bytes a = 1;", "", NARROWED],
+  ["map<sint32, A> a = 1;", "map<sint64, A> a = 1;", "", NARROWED],
+  ["int32 a = 1;", "E a = 1;", "", ""],
+  ["enum F { X = 0; Y = 2; } F a = 1;", "uint32 a = 1;", "", NARROWED],
+  ["enum F { X = 0; Y = -1; } F a = 1;", "uint32 a = 1;", NARROWED, NARROWED],
+  ["enum F { X = 0; Y = 2; } F a = 1;", "E a = 1;", "", ""],
+  ["int32 a = 1;", "repeated int32 a = 1;", "", SINGULAR],
+  ["optional string a = 1;", "repeated string a = 1;", "", SINGULAR],
+  ["A a = 1;", "repeated A a = 1;", "", SINGULAR],
+])("a reader must hold every value: { %s } and { %s }", (first, second, backward, forward) => {
+  const found = (writer: string, reader: string): string =>
+    compare(proto3(writer), proto3(reader), "reader", true)
+      .map(({ rule }) => rule)
+      .join(" ");
+  expect([found(first, second), found(second, first)]).toEqual([backward, forward]);
 });
 
 test("another package is the only finding if the messages are the same", () => {

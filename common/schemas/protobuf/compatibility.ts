@@ -1,5 +1,6 @@
 import {
   type DescriptorProto,
+  type EnumDescriptorProto,
   FeatureSet_FieldPresence as Presence,
   FeatureSet_MessageEncoding as Encoding,
   type FieldDescriptorProto,
@@ -16,7 +17,7 @@ interface Pair<Each> {
   readonly reader: Each;
   readonly writer: Each;
 }
-type Schemas = Pair<ProtobufSchema> & { readonly changed: "reader" | "writer" };
+type Schemas = Pair<ProtobufSchema> & { readonly changed: "reader" | "writer"; readonly comparesValues: boolean };
 
 interface Field {
   readonly name: string;
@@ -30,8 +31,19 @@ interface Field {
   readonly message: Message | null;
   /** For a scalar: the types that have the same encoding. */
   readonly encoding: readonly string[];
+  readonly enum: EnumDescriptorProto | null;
 }
 
+/** For a scalar type: the other types whose values it holds. An enum keeps an unknown number as an `int32`. */
+const WIDENINGS: Readonly<Record<string, readonly string[]>> = {
+  int32: ["bool"],
+  enum: ["bool", "int32"],
+  int64: ["bool", "int32", "uint32"],
+  uint32: ["bool"],
+  uint64: ["bool", "uint32"],
+  sint64: ["sint32"],
+  bytes: ["string"],
+};
 const VARINTS = ["int32", "int64", "uint32", "uint64", "bool", "enum"];
 const ENCODINGS = [
   VARINTS,
@@ -43,7 +55,8 @@ const ENCODINGS = [
 
 /**
  * Confluent's rules, with Confluent's names, which describe the step from the writer's schema to the reader's. Fields
- * are matched by number. Enums, services, extensions and options may change freely.
+ * are matched by number. Enums, services, extensions and options may change freely. With `comparesValues`, the reader's
+ * field must also hold every value of the writer's field, which Confluent does not require.
  */
 export const protobufIncompatibilities = (schemas: Schemas): Incompatibility[] => new Comparison(schemas).run();
 
@@ -121,20 +134,22 @@ class Comparison {
     const { reader, writer } = fields;
     const { old, now } = this.#versions(fields);
     const path = `${messagePath}.${now.name}`;
+    const { comparesValues } = this.#schemas;
     const rule = typeChange(fields);
-    if (rule !== null) {
-      return this.#report(rule, path, {
-        problem: `the type of field ${now.number} changed from ${old.typeName} to ${now.typeName}`,
+    if (rule !== null || (comparesValues && !holdsValues(fields))) {
+      const loss = rule === null ? `, and ${reader.typeName} does not hold every ${writer.typeName} value` : "";
+      return this.#report(rule ?? "FIELD_TYPE_NARROWED", path, {
+        problem: `the type of field ${now.number} changed from ${old.typeName} to ${now.typeName}${loss}`,
         remedy: `keep the type ${old.typeName}, or give the field a new number and reserve the old one`,
       });
     }
     if (reader.message !== null) this.#queue({ reader: reader.message, writer: writer.message! });
     if (reader.label === writer.label) return;
-    const isNumeric = reader.kind === "scalar" && !reader.encoding.includes("string");
-    const hasLabels = reader.label !== null && writer.label !== null;
-    // Confluent lets other fields become required, although the reader then fails on records that lack them.
-    if (!(isNumeric && hasLabels) && reader.label !== "required") return;
-    this.#report(isNumeric && hasLabels ? "FIELD_NUMERIC_LABEL_CHANGED" : "REQUIRED_FIELD_ADDED", path, {
+    // A singular field keeps at most the last of several values, or merges several messages.
+    const dropsValues = comparesValues && writer.label === "repeated";
+    const labelRule = labelChange(fields) ?? (dropsValues ? "REPEATED_FIELD_READ_AS_SINGULAR" : null);
+    if (labelRule === null) return;
+    this.#report(labelRule, path, {
       problem: `the label of field ${now.number} changed from ${old.label ?? "none"} to ${now.label ?? "none"}`,
       remedy: "keep the label",
     });
@@ -199,6 +214,28 @@ function typeChange({ reader, writer }: Pair<Field>): string | null {
   return isSame ? null : "FIELD_NAMED_TYPE_CHANGED";
 }
 
+/** Whether a reader of the same encoding gets each value unchanged. It silently truncates an integer to its type. */
+function holdsValues({ reader, writer }: Pair<Field>): boolean {
+  if (reader.kind !== "scalar" || (reader.enum !== null && writer.enum !== null)) return true;
+  const read = reader.enum === null ? reader.typeName : "enum";
+  const written = writer.enum === null ? [writer.typeName] : scalarsHolding(writer.enum);
+  return written.some((type) => type === read || WIDENINGS[read]?.includes(type));
+}
+
+/** The narrowest types that hold an enum's numbers. */
+function scalarsHolding({ value: values }: EnumDescriptorProto): string[] {
+  if (values.some(({ number }) => number < 0)) return ["int32"];
+  return values.some(({ number }) => number > 1) ? ["int32", "uint32"] : ["bool"];
+}
+
+/** The rule that forbids the change to another label, if there is one. */
+function labelChange({ reader, writer }: Pair<Field>): string | null {
+  const isNumeric = reader.kind === "scalar" && !reader.encoding.includes("string");
+  if (isNumeric && reader.label !== null && writer.label !== null) return "FIELD_NUMERIC_LABEL_CHANGED";
+  // Confluent lets other fields become required, although the reader then fails on records that lack them.
+  return reader.label === "required" ? "REQUIRED_FIELD_ADDED" : null;
+}
+
 function fieldsOf(owner: Message, { types }: ProtobufSchema): Map<number, Field> {
   const { file, message: descriptor } = owner;
   const describe = (field: FieldDescriptorProto): Field => {
@@ -225,6 +262,7 @@ function fieldsOf(owner: Message, { types }: ProtobufSchema): Map<number, Field>
       typeName: kind === "map" ? "map" : kind === "group" ? `group ${name}` : name,
       message,
       encoding: message === null ? (ENCODINGS.find((names) => names.includes(scalar)) ?? [scalar]) : [],
+      enum: type?.kind === "enum" ? type.enum : null,
     };
   };
   return new Map(descriptor.field.map((field) => [field.number, describe(field)]));

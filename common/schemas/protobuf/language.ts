@@ -20,8 +20,13 @@ export const protobuf: SchemaLanguage<LinkedSchema> = {
       ? printFile(hasLegacyNames(root) ? withLegacyStyle(file) : file)
       : Buffer.from(toBinary(wkt.FileDescriptorProtoSchema, file)).toString("base64");
   },
-  incompatibilities: ({ reader, writer, changed }) =>
-    protobufIncompatibilities({ reader: withRecordTypes(reader), writer: withRecordTypes(writer), changed }),
+  incompatibilities: ({ reader, writer, changed, comparesValues = false }) =>
+    protobufIncompatibilities({
+      reader: withRecordTypes(reader),
+      writer: withRecordTypes(writer),
+      changed,
+      comparesValues,
+    }),
 };
 
 /** A file without messages stands for its only public import, whose messages are then the types of the records. */

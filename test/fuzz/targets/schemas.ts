@@ -48,7 +48,7 @@ function checked(language: SchemaLanguage<unknown>, source: SchemaSource): unkno
     const again = language.parse({ ...source, text });
     if (isValid) assert.equal(language.violation?.(again) ?? null, null);
     assert.deepEqual(
-      language.incompatibilities({ reader: schema, writer: again, changed: "reader", comparesUnits: true }),
+      language.incompatibilities({ reader: schema, writer: again, changed: "reader", comparesValues: true }),
       [],
     );
     return language.canonical(again);
@@ -101,14 +101,14 @@ function targetOf({ name, type, references, separator, samples }: Kind): Target 
   const decode = (input: Buffer): boolean => {
     const texts = separator === null ? [input.toString("base64")] : input.toString().trimEnd().split(separator, 2);
     const [reader, writer = reader] = texts.map((text) => checked(language, { text, references }));
-    const [withoutUnits, withUnits] = [false, true].map((comparesUnits) => {
+    const [withoutValues, withValues] = [false, true].map((comparesValues) => {
       const [backward, forward] = (["reader", "writer"] as const).map(
-        (changed) => language.incompatibilities({ reader, writer, changed, comparesUnits }).length === 0,
+        (changed) => language.incompatibilities({ reader, writer, changed, comparesValues }).length === 0,
       );
       assert.equal(backward, forward, "the verdict must not depend on which schema is the new one");
       return backward;
     });
-    assert(withoutUnits || !withUnits, "comparing units must not accept a change that is otherwise rejected");
+    assert(withoutValues || !withValues, "comparing values must not accept a change that is otherwise rejected");
     return true;
   };
   return {
@@ -148,6 +148,8 @@ export function schemaTargets(): Target[] {
     const changed = mutatedFile(text, random);
     return `${text}\0${parses("PROTOBUF", { ...protobuf, text: changed }) ? changed : text}`;
   });
+  const fields = ["repeated int64 a = 1; E b = 2;", "int32 a = 1; bool b = 2;"];
+  versions.push(fields.map((body) => `syntax = "proto3"; message M { ${body} } enum E { A = 0; B = 2; }`).join("\0"));
   const descriptors = files.map((text) => {
     const schema = languages.PROTOBUF.parse({ ...protobuf, text });
     return Buffer.from(languages.PROTOBUF.print(schema, "serialized"), "base64");
