@@ -12,17 +12,20 @@ const TYPE_PRESERVING = ["_+_", "_-_", "_*_", "_/_", "_%_", "-_", "_?_:_", "dyn"
 /** From here on, a double has no fraction. */
 const FRACTION_LIMIT = 2n ** 52n;
 
-function mayBeJsonNumber({ exprKind }: Expression): boolean {
+function mayBeJsonNumber({ exprKind }: Expression, bound: ReadonlySet<string>): boolean {
   if (exprKind.case === "constExpr") return false;
-  if (exprKind.case === "identExpr") return !INTEGER_VARIABLES.includes(exprKind.value.name);
+  if (exprKind.case === "identExpr")
+    return !INTEGER_VARIABLES.includes(exprKind.value.name) || bound.has(exprKind.value.name);
   if (exprKind.case !== "callExpr" || exprKind.value.function === "_[_]") return true;
   const { function: name, args } = exprKind.value;
-  return TYPE_PRESERVING.includes(name) && args.slice(name === "_?_:_" ? 1 : 0).some(mayBeJsonNumber);
+  const operands = args.slice(name === "_?_:_" ? 1 : 0);
+  return TYPE_PRESERVING.includes(name) && operands.some((operand) => mayBeJsonNumber(operand, bound));
 }
 
-/** Changes the call if it divides a JSON number, or divides by one. */
-export function selectDivision(call: Call): void {
-  if (call.function === "_/_" && call.args.some(mayBeJsonNumber)) call.function = JSON_DIVISION;
+/** Changes the call if it divides a JSON number, or divides by one. `bound` has the variables of macros. */
+export function selectDivision(call: Call, bound: ReadonlySet<string>): void {
+  if (call.function === "_/_" && call.args.some((operand) => mayBeJsonNumber(operand, bound)))
+    call.function = JSON_DIVISION;
 }
 
 const isSafe = (integer: bigint): boolean => Number.isSafeInteger(Number(integer));

@@ -32,6 +32,8 @@ function adviceFor(operator: string, types: readonly string[]): string {
   if (has("list")) return LIST_ADVICE;
   if (has("bytes")) return 'write bytes as in `key == b"\\xff"`';
   if (operator === "in") return 'search a string as in `value.name.contains("a")`';
+  if (operator === "timestamp()" && has("double"))
+    return "drop the fraction, as in `timestamp(int(value.total)) < timestamp`";
   if (isFunction) return 'convert the operands, as in `string(value.id).startsWith("4")`';
   if (has("bool")) return CONDITION_ADVICE;
   if (types.every((type) => NUMBERS.includes(type))) return operator === "%" ? INTEGER_ADVICE : DOUBLE_ADVICE;

@@ -55,7 +55,7 @@ export function celFilter(source: string): Filter {
     // The names of operators start with punctuation.
     if (/^[a-z]/i.test(name) && env.funcs.find(name) === undefined) throw invalid(`${name} is not a function`);
   }
-  for (const call of names.calls) selectDivision(call);
+  for (const call of names.calls) selectDivision(call, names.bound);
   const evaluate = plan(env, expression) as (bindings: Record<string, unknown>) => ReturnType<ReturnType<typeof plan>>;
   const used = Object.entries(VARIABLES).filter(([name]) => names.identifiers.has(name));
   const bindings: Record<string, unknown> = {};
