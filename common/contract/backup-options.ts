@@ -33,6 +33,11 @@ export interface RestoreOptions {
    * the wait if it is the cluster id of that backup, or the new cluster's own id.
    */
   readonly backupCheck?: { readonly ignored?: string | undefined } | undefined;
+  /**
+   * The source is not restored while the own object store may have the backup of a cluster that began with the same
+   * restore and has written records since. `ignored` is as in `backupCheck`.
+   */
+  readonly successorCheck?: { readonly ignored?: string | undefined } | undefined;
   /** A broker may still run with an earlier source or target, so no restore point is imported. */
   readonly hasOutdatedBrokers?: boolean | undefined;
 }

@@ -46,10 +46,12 @@ export const restoreSource = {
   warnings: list(text),
 };
 
+const backupCheck = object({ name: text, namespace: optional(text), ignored: optional(text) });
 const pendingRestore = object({
   phase: oneOf("awaitingBrokers", "resolving"),
   automatic: optional(object({ name: text, namespace: optional(text), intervalMs: whole(1) })),
-  backupCheck: optional(object({ name: text, namespace: optional(text), ignored: optional(text) })),
+  backupCheck: optional(backupCheck),
+  successorCheck: optional(backupCheck),
 });
 const importedRestore = object({
   ...restoreSource,

@@ -30,7 +30,7 @@ export interface BackupCheck extends ClusterName {
 }
 
 export interface RestoreFailure extends Problem {
-  /** With the reason `BackupExists`: the value of `BackupCheck.ignored` that lets the cluster start empty. */
+  /** The value of `BackupCheck.ignored` that ends the wait. */
   readonly clusterId?: string | undefined;
 }
 
@@ -40,6 +40,8 @@ export interface PendingRestore {
   readonly automatic?: AutoRestore | undefined;
   /** The cluster may start empty. Brokers run the check only without `automatic` and without a restore source. */
   readonly backupCheck?: BackupCheck | undefined;
+  /** Brokers offer their source only if no cluster has written records after the same restore. */
+  readonly successorCheck?: BackupCheck | undefined;
 }
 
 /**

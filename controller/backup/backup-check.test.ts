@@ -109,3 +109,15 @@ test("a cluster with data never waits: not when it turns backup on, and not afte
     expect(apply(created, changes, FIRST_VERSION).restore).toBeNull();
   }
 });
+
+test.each(["autoRestore", "its own id"])("a restore waits for a newer backup until %s is set", async (choice) => {
+  const cluster = await BackupCluster.of(requesting({ successorCheck: {} }), [BROKER, BROKER]);
+  await cluster.report(1, FOUND);
+  expect(statusOf(cluster)).toMatchObject({ phase: "Pending", failure });
+  await cluster.configure(requesting({ successorCheck: { ignored: "source" } }));
+  expect(cluster.state.restore).toEqual({ phase: "resolving", successorCheck: { name: "shop", ignored: "source" } });
+  const ignoring = { successorCheck: { ignored: cluster.state.clusterId } };
+  await cluster.configure(requesting(choice === "autoRestore" ? { automatic: "withSource" } : ignoring));
+  expect(cluster.state.restore).not.toHaveProperty("successorCheck");
+  expect(statusOf(cluster)).toMatchObject({ phase: "Pending", failure: null });
+});

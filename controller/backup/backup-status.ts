@@ -146,8 +146,9 @@ function pendingProblems(state: State, reported: Reported): Pick<RestoreStatus, 
   if (obstacle !== null) return { waiting: obstacle, failure: null };
   const isChecking = state.backupOptions.restore?.backupCheck !== undefined;
   const latest = coordinatorFailure(state, reported) ?? reported.rejection;
-  // The result of the check is outdated once a restore is requested.
-  const failure = !isChecking && latest?.reason === "BackupExists" ? null : latest;
+  const isAwaitingChoice = isChecking || (isPending(state.restore) && state.restore.successorCheck !== undefined);
+  // The result of a check is outdated once the administrator has chosen.
+  const failure = !isAwaitingChoice && latest?.reason === "BackupExists" ? null : latest;
   if (failure !== null) return { waiting: null, failure };
   return { waiting: isChecking ? CHECKING : RESOLVING, failure: null };
 }

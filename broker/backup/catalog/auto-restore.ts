@@ -31,7 +31,12 @@ export async function findOwnBackup(store: ObjectStore, search: BackupSearch): P
   const all = await listBackups(store);
   const backups = all.filter((one) => isCandidate(one, search));
   const chosen = newestOfLineage(backups);
-  rejectIfOutdated(all, search, chosen);
+  const [other] = uncertainSuccessors(all, search, chosen);
+  if (other !== undefined) {
+    const { clusterId } = search.requested!.point;
+    const remedy = `choose it by its cluster id, or add a time or a restore point to confirm ${clusterId}`;
+    throw new BackupError("ClusterIdRequired", `the backup ${backupText(other)} may have newer records; ${remedy}`);
+  }
   if (chosen === null) return null;
   if (chosen.cluster === null) {
     const risk = `the backup ${backupText(chosen)} has no readable name, so it may be another cluster's`;
@@ -53,24 +58,31 @@ export async function findOwnBackup(store: ObjectStore, search: BackupSearch): P
   return { clusterId: qualifiedId(chosen) };
 }
 
+type Scope = Pick<BackupSearch, "cluster" | "requested">;
+
+/** The backups that an automatic restore chooses from, and those that would stop it. */
+export const relevantBackups = (all: readonly BackupSummary[], scope: Scope): ReadonlySet<BackupSummary> =>
+  new Set([...all.filter((one) => isCandidate(one, scope)), ...uncertainSuccessors(all, scope, null)]);
+
 /** A request with only a cluster id may be left over from an earlier disaster, whose successor has newer records. */
-function rejectIfOutdated(all: readonly BackupSummary[], search: BackupSearch, chosen: BackupSummary | null): void {
-  if (search.requested === undefined) return;
+function uncertainSuccessors(
+  all: readonly BackupSummary[],
+  search: Scope,
+  chosen: BackupSummary | null,
+): BackupSummary[] {
+  if (search.requested === undefined) return [];
   const { target, point } = search.requested;
-  if (target.clusterId === undefined || (target.timeMs ?? target.name) !== undefined) return;
+  if (target.clusterId === undefined || (target.timeMs ?? target.name) !== undefined) return [];
   const mayBeSuccessor = (one: BackupSummary): boolean =>
     one.cluster === null
       ? one.newest.timeMs > (chosen?.newest ?? point).timeMs
       : chosen === null &&
         hasName(one, search.cluster) &&
         one.cluster.ancestors.some(({ clusterId }) => clusterId === point.clusterId);
-  const other = all.find((one) => one.clusterId !== point.clusterId && one.window !== null && mayBeSuccessor(one));
-  if (other === undefined) return;
-  const remedy = `choose it by its cluster id, or add a time or a restore point to confirm ${point.clusterId}`;
-  throw new BackupError("ClusterIdRequired", `the backup ${backupText(other)} may have newer records; ${remedy}`);
+  return all.filter((one) => one.clusterId !== point.clusterId && one.window !== null && mayBeSuccessor(one));
 }
 
-function isCandidate(backup: BackupSummary, { cluster, requested }: BackupSearch): boolean {
+function isCandidate(backup: BackupSummary, { cluster, requested }: Scope): boolean {
   // The name of a damaged backup is unknown. Only a request that names a cluster id overrides it.
   if (backup.cluster === null) {
     return requested?.target.clusterId === undefined && requested?.point.clusterId !== backup.clusterId;

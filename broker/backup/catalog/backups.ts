@@ -89,7 +89,7 @@ async function descriptionOf(
   return { cluster: { name, namespace, ancestors }, contents: contentsOf(point, metadata), gaps: point.gaps ?? [] };
 }
 
-export function contentsOf({ partitions }: RestorePoint, { topics }: BackupMetadata): BackupContents {
+function contentsOf({ partitions }: RestorePoint, { topics }: BackupMetadata): BackupContents {
   const topicIds = new Set(topics.filter(({ name }) => !isInternalTopic(name)).map(({ topicId }) => topicId));
   const entries = partitions.filter(({ topicId, endOffset }) => topicIds.has(topicId) && endOffset > 0);
   const parts = entries.flatMap(({ history, tail }) => [history, ...tail]);

@@ -22,13 +22,14 @@ class Scene {
   };
   errorCode = 0;
   hasSource = true;
+  ownStore = this.source.store;
   coordinator: RestoreCoordinator | null = null;
 
   async start(me = 1): Promise<Scheduler> {
     const { store, clock } = this.source;
     const tasks = new Scheduler(clock);
     const coordinator = new RestoreCoordinator({
-      ...{ me: me as BrokerId, clock, tasks, logger: silent, store },
+      ...{ me: me as BrokerId, clock, tasks, logger: silent, store: this.ownStore },
       restore: this.hasSource ? { store, target: {} } : null,
       ...{ cluster: this.cluster, replica: () => undefined },
       onBug: (error) => expect(error).toBeUndefined(),
@@ -154,4 +155,37 @@ test("a requested restore takes the place of the check", async () => {
   scene.hasSource = true;
   await scene.start();
   expect(scene.offers).toHaveLength(1);
+});
+
+test("the source is not offered again until the newer backup is ignored", async () => {
+  const scene = new Scene();
+  await scene.writePoint();
+  const { source } = scene;
+  const own = new WrittenBackup({ clusterId: "next" });
+  await own.point([entryOf([runOf([0, 100], [0, 0])])], {
+    metadata: { ancestors: [source.backup.refOf(source.newest!)] },
+  });
+  scene.ownStore = own.store;
+  scene.cluster.restore = { phase: "resolving", successorCheck: { name: "main" } };
+  await scene.start();
+  await source.clock.advance(100_000);
+  expect([scene.offers, await scene.pins()]).toEqual([[], []]);
+  expect(scene.reports.at(-1)).toMatchObject({ failure: { reason: "BackupExists", clusterId: "next" } });
+  scene.cluster.restore = { phase: "resolving", successorCheck: { name: "main", ignored: "next" } };
+  scene.coordinator!.onRows();
+  await source.clock.advance(10);
+  expect(scene.offers).toMatchObject([{ point: { clusterId: "c" } }]);
+});
+
+test("the source is not offered while the own store cannot be searched, and the own id is the way out", async () => {
+  const scene = new Scene();
+  await scene.writePoint();
+  scene.ownStore = new WrittenBackup().store;
+  scene.ownStore.fail({ operation: "list" }, "AccessDenied");
+  scene.cluster.restore = { phase: "resolving", successorCheck: { name: "main" } };
+  await scene.start();
+  expect([scene.offers, scene.reports]).toMatchObject([
+    [],
+    [{ failure: { reason: "AccessDenied", clusterId: "new" } }],
+  ]);
 });

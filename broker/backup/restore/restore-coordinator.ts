@@ -1,6 +1,13 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { PointRef } from "#contract/backup.ts";
-import { type AutoRestore, type BackupCheck, isPending, type RestoreRow, restorePinName } from "#contract/restore.ts";
+import {
+  type AutoRestore,
+  type BackupCheck,
+  isPending,
+  type RestoreFailure,
+  type RestoreRow,
+  restorePinName,
+} from "#contract/restore.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import type { RestoreSource } from "../../remote/remote-host.ts";
 import { STORE_BACKOFF } from "../../remote/remote-limits.ts";
@@ -11,7 +18,7 @@ import { failureOf } from "../catalog/backup-error.ts";
 import { resolveTarget } from "../catalog/resolve.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";
 import { missingStoreError, type RestoreHost } from "./restore-host.ts";
-import { isAccessDenied, prepareOffer } from "./restore-offer.ts";
+import { isAccessDenied, pinnedOrResolved, prepareOffer } from "./restore-offer.ts";
 import { StageFailure } from "./stage-failure.ts";
 
 /** A rejection lasts until an administrator acts, and every offer takes requests to the source for each partition. */
@@ -78,6 +85,11 @@ export class RestoreCoordinator {
       await this.#check(row.backupCheck);
       return "retry";
     }
+    if (row?.phase === "resolving" && row.successorCheck && source !== null) {
+      this.#checked = row;
+      if (!(await this.#mayRestore(source, row.successorCheck))) return "retry";
+      this.#checked = null;
+    }
     await (row?.phase === "resolving" ? this.#offer() : this.#unpin(this.#obsoletePins()));
     this.#failure.set(null);
     return "retry";
@@ -93,15 +105,37 @@ export class RestoreCoordinator {
   }
 
   async #check(check: BackupCheck): Promise<void> {
-    const { store, session, logger, cluster, tasks } = this.#host;
+    const { store, session, cluster, tasks } = this.#host;
     if (store === null) throw missingStoreError(this.#host);
     this.#isRejected = false;
     const found = await checkForBackup(store, check);
     if (tasks.isStopped || cluster.restore !== this.#checked) return;
-    this.#isRejected = found !== null;
-    if (found === null) session.sendBackup({ type: "nothingToRestore", location: store.location });
-    else if (found.clusterId !== this.#failure.current?.clusterId) {
-      logger.warn("found a backup of this cluster's name; waiting for a restore", { why: found.message });
+    if (found !== null) return this.#awaitChoice(found);
+    session.sendBackup({ type: "nothingToRestore", location: store.location });
+    this.#failure.set(null);
+  }
+
+  /** False while the cluster's own object store may have records that were written after the same restore. */
+  async #mayRestore(source: RestoreSource, check: BackupCheck): Promise<boolean> {
+    const { store, session, clock, cluster, tasks } = this.#host;
+    if (store === null) throw missingStoreError(this.#host);
+    const options = { target: source.target, pinName: restorePinName(session.clusterId), nowMs: clock.now() };
+    const { ref: point } = await pinnedOrResolved(source.store, options);
+    const found = await checkForBackup(store, check, { ...source, point }).catch((error: unknown) => {
+      const failure = failureOf(error);
+      if (failure === null) throw error;
+      return { ...failure, clusterId: session.clusterId };
+    });
+    if (tasks.isStopped || cluster.restore !== this.#checked) return false;
+    if (found !== null) this.#awaitChoice(found);
+    else if (this.#failure.current?.clusterId !== undefined) this.#failure.set(null);
+    return found === null;
+  }
+
+  #awaitChoice(found: RestoreFailure): void {
+    this.#isRejected = true;
+    if (found.clusterId !== this.#failure.current?.clusterId) {
+      this.#host.logger.warn("waiting for the choice to restore or ignore a backup", { why: found.message });
     }
     this.#failure.set(found);
   }

@@ -48,7 +48,10 @@ export async function prepareOffer(
 export const isAccessDenied = (error: unknown): boolean => isObjectStoreError(error) && error.reason === "AccessDenied";
 
 /** An earlier attempt's restore point takes precedence, because the controller may still receive its offer. */
-async function pinnedOrResolved(store: ObjectStore, { target, pinName, nowMs }: OfferOptions): Promise<ResolvedPoint> {
+export async function pinnedOrResolved(
+  store: ObjectStore,
+  { target, pinName, nowMs }: OfferOptions,
+): Promise<ResolvedPoint> {
   try {
     const pinned = await resolveTarget(store, { ...target, timeMs: undefined, name: pinName }, nowMs);
     // Only the target itself gives the warnings of how the restore point differs from it. It may have expired by now.

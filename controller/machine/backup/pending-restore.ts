@@ -22,6 +22,15 @@ function requestedCheck({ name, namespace, restore }: BackupOptions): BackupChec
   return { name, namespace, ignored: restore?.backupCheck?.ignored };
 }
 
+function requestedSuccessorCheck({ backupOptions, clusterId }: State): BackupCheck | undefined {
+  const { name, namespace, restore } = backupOptions;
+  const check = restore?.successorCheck;
+  return check === undefined || check.ignored === clusterId ? undefined : { name, namespace, ignored: check.ignored };
+}
+
+const isSameCheck = (one: BackupCheck | undefined, other: BackupCheck | undefined): boolean =>
+  one?.name === other?.name && one?.ignored === other?.ignored;
+
 /** One broker is enough, and it reports itself why it cannot read the store. */
 function checkObstacle({ brokers, backupOptions }: State): RestoreProblem | null {
   if (backupOptions.restore?.hasOutdatedBrokers === true) {
@@ -85,12 +94,19 @@ export function wantedPendingRow(state: State, row: PendingRestore): PendingRest
   const automatic = restore === null ? row.automatic : requested;
   // The field outlasts a requested restore, so that the cluster has both choices again if the request is withdrawn.
   const backupCheck = isChecking ? requestedCheck(state.backupOptions) : row.backupCheck;
+  const successorCheck = requestedSuccessorCheck(state);
   const isSame =
     phase === row.phase &&
     automatic?.intervalMs === row.automatic?.intervalMs &&
-    backupCheck?.name === row.backupCheck?.name &&
-    backupCheck?.ignored === row.backupCheck?.ignored;
-  return isSame ? row : { phase, ...(automatic && { automatic }), ...(backupCheck && { backupCheck }) };
+    isSameCheck(backupCheck, row.backupCheck) &&
+    isSameCheck(successorCheck, row.successorCheck);
+  if (isSame) return row;
+  return {
+    phase,
+    ...(automatic && { automatic }),
+    ...(backupCheck && { backupCheck }),
+    ...(successorCheck && { successorCheck }),
+  };
 }
 
 /**

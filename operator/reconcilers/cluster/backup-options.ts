@@ -38,12 +38,15 @@ function restoreOptionsOf(cluster: ClusterResource, observed: BackupObserved): R
   const isAutomatic = backup?.autoRestore === true;
   if (restore === null && backup === undefined) return null;
   const ignored = ignoredBackupOf(cluster);
+  const check = ignored === undefined ? {} : { ignored };
   return {
     brokerCount: replicas,
     isSecured: isSecuredThroughout(cluster, observed),
     allowOpen: security === "Open",
     ...(isAutomatic && { automatic: restore === null ? "only" : "withSource" }),
-    ...(restore === null && !isAutomatic && { backupCheck: ignored === undefined ? {} : { ignored } }),
+    ...(backup !== undefined &&
+      !isAutomatic &&
+      (restore === null ? { backupCheck: check } : { successorCheck: check })),
     ...(hasOutdatedBrokers(withRestore(cluster, restore), observed) && { hasOutdatedBrokers: true }),
   };
 }

@@ -293,3 +293,19 @@ test.each([
   expect([backupCheck, hasOutdatedBrokers, restarts(world)]).toEqual([undefined, undefined, restartCount]);
   expect(stateOf(world, "Stalled")).toBe("False Resolving");
 });
+
+test("a Cluster with spec.restore and a newer backup names both choices, and neither restarts a broker", async () => {
+  const world = await started({ objectStore: { ...RESTORE.source, bucket: "own" }, backup: {} });
+  await report(world, { failure: { reason: "AccessDenied", message: "the source denies" } });
+  expect(world.condition("Ready")?.message).not.toContain("ignore-backup");
+  await report(world, { failure: BACKUP_EXISTS });
+  expect(stateOf(world, "Stalled")).toBe("True BackupExists");
+  expect(world.condition("Ready")?.message).toMatch(/newer backup, set .*autoRestore: true.* again, .*backup=old\./);
+  world.edit({}, { "tidemark.dev/ignore-backup": "old" });
+  await world.pass(500);
+  expect(world.control.options.backup?.restore?.successorCheck).toEqual({ ignored: "old" });
+  world.edit({ backup: { autoRestore: true } });
+  await world.pass(10_000);
+  const { automatic, successorCheck } = world.control.options.backup!.restore!;
+  expect([automatic, successorCheck, restarts(world)]).toEqual(["withSource", undefined, 0]);
+});

@@ -31,6 +31,7 @@ test.each([
     { restore: { automatic: { name: "shop" } }, brokers: [{ objectStore: { isMarked: true } }] },
   ],
   ["backup-check.json", { restore: { backupCheck: { name: "shop", namespace: "apps", ignored: "source" } } }],
+  ["backup-check.json", { restore: { successorCheck: { name: "shop", namespace: "apps", ignored: "source" } } }],
   ["partial-restore.json", { restore: { isInOwnStore: true }, topics: [topic] }],
   ["throttled-move.json", { partitions: [{ adding: [2], moveThrottle: 50_000 }] }],
   [

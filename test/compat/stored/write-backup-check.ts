@@ -4,5 +4,5 @@ import { writeMetadataFixture } from "./metadata-fixture.ts";
 
 const backupCheck = { name: "shop", namespace: "apps", ignored: "source" };
 await writeMetadataFixture("backup-check.json", [
-  () => [{ kind: "restore", row: { phase: "resolving", backupCheck } }],
+  () => [{ kind: "restore", row: { phase: "resolving", backupCheck, successorCheck: backupCheck } }],
 ]);

@@ -79,20 +79,24 @@ function progressOf(restore: RestoreStatus): ConditionState {
   return condition("True", "Completed", "The restore is complete; the cluster no longer depends on its source.");
 }
 
-/** Null unless the Cluster requests no restore, and the search for a backup of its name keeps it from starting. */
+/** Null unless the search for a backup of its name keeps a Cluster without `autoRestore` from starting. */
 function awaitedChoiceOf({ cluster, configMap, status }: RestoreInput): ConditionState | null {
   const { backup, restore = acceptedRestoreOf(cluster, configMap) } = cluster.spec;
-  if (backup === undefined || backup.autoRestore === true || restore !== null) return null;
+  if (backup === undefined || backup.autoRestore === true) return null;
   if (status?.restore?.phase !== "Pending") return null;
   const { failure, waiting } = status.restore;
   const problem = failure ?? (waiting?.reason === "BrokerUnsupported" ? waiting : null);
-  if (problem === null) return null;
+  // A failure without a cluster id is one of the requested restore.
+  if (problem === null || (restore !== null && failure?.clusterId === undefined)) return null;
   const value = failure?.clusterId ?? status.clusterId;
   const ignored = ignoredBackupOf(cluster) ?? value;
+  const choices =
+    restore === null
+      ? "To restore, set spec.backup.autoRestore: true, or spec.restore. To start empty"
+      : "To restore the newer backup, set spec.backup.autoRestore: true. To restore the source of spec.restore again";
   const parts = [
     "The new Cluster waits, so that it does not start without the records of a backup.",
-    "To restore, set spec.backup.autoRestore: true, or spec.restore.",
-    `To start empty, annotate the Cluster with ${IGNORE_BACKUP_ANNOTATION}=${value}.`,
+    `${choices}, annotate the Cluster with ${IGNORE_BACKUP_ANNOTATION}=${value}.`,
     ...(ignored === value ? [] : [`The annotation's value ${JSON.stringify(ignored)} does not apply.`]),
     // The cause comes last, because a long message is truncated.
     `Cause: ${problem.message}`,

@@ -1,4 +1,5 @@
 import { Kafka, logLevel } from "kafkajs";
+import { topicOffsets } from "../../../harness/clients/admin-offsets.ts";
 import { withAdmin } from "../../../harness/clients/with-admin.ts";
 import { customResource } from "../../../harness/custom-resource.ts";
 import { ACCESS_KEY, BUCKET } from "../../../harness/object-store/s3-server.ts";
@@ -178,6 +179,22 @@ async function restoreCopy(context: Context, restore: object, before: Clients): 
   await kube.condition("Cluster", COPY, { type: "Restored" });
 }
 
+/** The manifests still have `spec.restore`, whose source lacks the record that is written here. */
+async function repeatDisaster(context: Context, manifests: readonly object[], { admin, app }: Clients): Promise<void> {
+  const { kube } = context;
+  const producer = app.producer({ allowAutoTopicCreation: false });
+  await producer.connect();
+  await producer.send({ topic: TOPIC, acks: -1, messages: [{ value: "after the restore" }] });
+  await producer.disconnect();
+  await deleteNamespace(kube, SOURCE);
+  await kube.apply(...manifests);
+  await kube.condition("Cluster", SOURCE, { type: "Stalled", reason: "BackupExists", limitMs: LIMIT_MS });
+  await context.patch(`tmc/${SOURCE.name}`, SOURCE.namespace, { spec: { backup: { autoRestore: true } } });
+  await allReady(kube, SOURCE);
+  const [end] = await withAdmin(admin, (one) => topicOffsets(one, TOPIC));
+  if (end?.high !== `${RECORDS.length + 1}`) throw new Error(`${TOPIC} ends at ${end?.high} after the second restore`);
+}
+
 export async function run(context: Context): Promise<string> {
   const { kube } = context;
   const store = await startBridgedStore();
@@ -205,6 +222,7 @@ export async function run(context: Context): Promise<string> {
     await kube.condition("Cluster", SOURCE, { type: "BackupReady" });
     await resumeRetention(kube, SOURCE);
     await restoreCopy(context, { source }, clients);
+    await repeatDisaster(context, [namespace, ...secrets, ...objects], clients);
     return `Ready ${seconds} s after the apply, clients unchanged; without Secrets: new passwords, same ACLs`;
   } finally {
     await kube.kubectl(["delete", "namespace", SOURCE.namespace, COPY.namespace, "--ignore-not-found", "--wait=false"]);
