@@ -10,6 +10,7 @@ import {
 } from "#contract/keys/dead-letter-keys.ts";
 import { BATCH_HEADER_BYTES } from "#protocol/records/record-batch.ts";
 import { HEADERS_MAX, recordsOf } from "#protocol/records/record-batch-records.ts";
+import { RecordBatchWriter } from "#protocol/records/record-batch-writer.ts";
 import { acknowledgeTypes } from "../groups/share/delivery/share-partition-state.ts";
 import { Meter } from "../quotas/meter.ts";
 import { idOf } from "../testing/test-broker.ts";
@@ -123,6 +124,21 @@ describe("a dead letter", () => {
     );
     expect([bare?.length, copied?.length]).toEqual([6, 9]);
     expect(copied?.slice(0, 4)).toEqual(["b=1", "a=null", "b=", "__dlq.errors.topic=t"]);
+  });
+
+  test("keeps the bytes of a header name that is not UTF-8", async () => {
+    begin();
+    scene.addTopic();
+    scene.configure(COPIES);
+    const key = Buffer.from("größe", "latin1");
+    const writer = new RecordBatchWriter();
+    writer.add({ timestamp: 1, key: null, value: null, headers: [{ key, value: null }] });
+    scene.source.append(writer.batch());
+    scene.source.commit();
+    await scene.open();
+    await scene.acquire();
+    await scene.acknowledge(reject, [0, 0]);
+    expect(Buffer.from(scene.destination!.kept[0]!.bytes).includes(key)).toBe(true);
   });
 
   test.each(["this broker", "the topic's leader"])(

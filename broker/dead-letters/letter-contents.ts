@@ -29,7 +29,10 @@ export function contentsOf(record: SourceRecord, extent: Extent): Contents {
     ...(value === record.value ? [] : ["value"]),
     ...(kept.length === all.length ? [] : ["headers"]),
   ];
-  const headers: Contents["headers"][number][] = kept.map((one) => ({ key: Buffer.from(one.key), value: one.value }));
+  const headers: Contents["headers"][number][] = kept.map((one) => ({
+    key: one.keyBytes ?? Buffer.from(one.key),
+    value: one.value,
+  }));
   if (dropped.length > 0) headers.push(letterHeader("dropped", dropped.join(",")));
   return { key, value, headers };
 }
