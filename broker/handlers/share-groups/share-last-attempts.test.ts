@@ -9,7 +9,7 @@ import type { FakeReplica } from "../../testing/fake-replica.ts";
 import { idOf, TestBroker } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
 
-const [ACCEPT, RELEASE] = [1, 2];
+const [ACCEPT, RELEASE, RENEW] = [1, 2, 4];
 const LOCK_MS = 30_000;
 
 interface Held {
@@ -80,6 +80,7 @@ class Member {
   /** Returns the acquired records as "partition:offset". */
   async fetch({ type, count = Infinity, maxWaitMs = 0, minBytes = 1 }: FetchOptions = {}): Promise<string> {
     const acknowledged = type === undefined ? [] : this.held.splice(0, count);
+    if (type === RENEW) this.held.push(...acknowledged);
     const partitions = this.#scene.replicas.map((_, index) => ({
       partitionIndex: index as PartitionIndex,
       acknowledgementBatches: acknowledged
@@ -90,6 +91,7 @@ class Member {
     const { responses } = await this.client.request(shareFetch, 2, {
       ...{ groupId: "g", memberId: this.#memberId, shareSessionEpoch: this.epoch++ },
       ...{ maxWaitMs, minBytes, maxBytes: 1_000_000, maxRecords: 500, batchSize: 500 },
+      ...(type === RENEW ? { isRenewAck: true, minBytes: 0, maxBytes: 0, maxRecords: 0 } : {}),
       topics: [{ topicId: idOf(1), partitions }],
       forgottenTopicsData: [],
     });
@@ -207,5 +209,33 @@ test("another member takes over the last attempts of a member that stops fetchin
   expect(await a.fetch()).toBe("0:0");
   await scene.broker.clock.advance(LOCK_MS + 1000);
   scene.produce(0, 1);
-  expect(await b.fetch()).toBe("0:1");
+  expect(await b.fetch()).toBe("0:2");
+  scene.produce(0, 1);
+  expect(await b.fetch({ type: ACCEPT })).toBe("0:1");
+});
+
+test("another member takes over the last attempts of a member that keeps renewing a lock", async () => {
+  const scene = new Scene({ partitions: 2, limit: 2 });
+  const [a, b] = [await scene.join("a"), await scene.join("b")];
+  scene.produce(0, 1);
+  expect(await a.fetch()).toBe("0:0");
+  await scene.fail(1, 1);
+  for (let step = 0; step < 3; step++) {
+    await a.fetch({ type: RENEW });
+    expect(await a.fetch()).toBe("");
+    await scene.broker.clock.advance(LOCK_MS / 2);
+  }
+  scene.produce(1, 1);
+  expect(await b.fetch()).toBe("1:0");
+  expect(await a.fetch()).toBe("1:1");
+});
+
+test("a partition's new records do not wait for all of its last attempts", async () => {
+  const scene = new Scene({ partitions: 1, limit: 2 });
+  const a = await scene.join("a");
+  await scene.fail(0, 3);
+  scene.produce(0, 2);
+  const fetched: string[] = [];
+  for (let step = 0; step < 4; step++) fetched.push(await a.fetch({ type: ACCEPT }));
+  expect(fetched).toEqual(["0:0", "0:3 0:4", "0:1", "0:2"]);
 });

@@ -116,7 +116,9 @@ export class SharePartition implements ReplicaListener, DeadLetterSource {
   #pendingOffset: Offset | null = null;
   #replicaChanges = 0;
   /** The member that pauses its other records for this partition's last attempts. */
-  #reservation: Lock | null = null;
+  #reservation: (Lock & { readonly durationMs: number }) | null = null;
+  /** The latest delivery was a last attempt. */
+  #followsLastAttempt = false;
   #lockDeadline: Deadline | null = null;
   #startDeadline: Deadline | null = null;
   #retry: Deadline | null = null;
@@ -280,8 +282,12 @@ export class SharePartition implements ReplicaListener, DeadLetterSource {
     return this.#settings.shareIsolationLevel === "read_committed";
   }
 
-  /** Whether the first deliverable record is on its last attempt. */
+  /**
+   * Whether a last attempt is next. Last attempts alternate with the other records, which would otherwise wait one poll
+   * for each of them.
+   */
   get offersLastAttempt(): boolean {
+    if (this.#followsLastAttempt && this.offersOtherRecords) return false;
     const next = this.#nextOffset();
     return next !== null && next !== this.#state?.nextOffsetBesideLastAttempts(this.#settings.shareDeliveryCountLimit);
   }
@@ -297,12 +303,15 @@ export class SharePartition implements ReplicaListener, DeadLetterSource {
 
   /**
    * One member at a time slows down for the last attempts, so that the others keep their rate. Returns false if another
-   * member has the reservation. It expires like a lock, because its member may stop fetching.
+   * member has the reservation. It expires unless a last attempt is delivered, because its member may stop fetching or
+   * renew a lock without end. Each successor gets twice as long, so that members with long jobs also finish them.
    */
   reserveLastAttempts(memberId: string): boolean {
     const [reservation, nowMs] = [this.#reservation, this.#ports.clock.monotonic()];
-    if (reservation !== null && reservation.memberId !== memberId && reservation.dueMs > nowMs) return false;
-    this.#reservation = { memberId, dueMs: nowMs + this.#settings.shareRecordLockDurationMs };
+    if (reservation?.memberId === memberId) return true;
+    if (reservation !== null && reservation.dueMs > nowMs) return false;
+    const durationMs = reservation === null ? this.#settings.shareRecordLockDurationMs : 2 * reservation.durationMs;
+    this.#reservation = { memberId, dueMs: nowMs + durationMs, durationMs };
     return true;
   }
 
@@ -378,6 +387,8 @@ export class SharePartition implements ReplicaListener, DeadLetterSource {
     this.#watchLocks(lockMs);
     this.#ports.counts.noteDelivery(acquired);
     const isLastAttempt = acquired[0]!.deliveryCount >= deliveriesMax;
+    this.#followsLastAttempt = isLastAttempt;
+    if (isLastAttempt) this.#reservation = { memberId: request.memberId, dueMs, durationMs: lockMs };
     return { errorCode: 0, records: batchesOf(acquired, result.chunks), acquired, isLastAttempt };
   }
 
