@@ -6,7 +6,8 @@ import {
   NO_BROKER_CONFIG,
   topicValue,
 } from "#contract/config-values.ts";
-import { PROTECTING_KEYS, protectingValues, retainsLess } from "#contract/record-deletion-risk.ts";
+import { PROTECTING_KEYS } from "#contract/record-deletion-risk.ts";
+import { FLUSH_KEYS, protectsLess } from "#contract/record-protection.ts";
 import type { StoredSettings } from "../local/stored-settings.ts";
 
 /** A setting that protects records. */
@@ -23,17 +24,14 @@ const OFFSETS_RETENTION_KEY = "offsets.retention.minutes";
 
 const protections = (): Protection[] => [
   // The default of `remote.storage.enable` applies only when a topic is created.
-  ...PROTECTING_KEYS.filter((key) => key !== "remote.storage.enable").map(
+  ...[...PROTECTING_KEYS.filter((key) => key !== "remote.storage.enable"), ...FLUSH_KEYS].map(
     (key): Protection => ({
       keys: brokerKeysOf(key),
       isWeakened: ({ before, after }) =>
-        retainsLess(key, { before: protectingValues({}, before), after: protectingValues({}, after) }),
-    }),
-  ),
-  ...["flush.messages", "flush.ms"].map(
-    (key): Protection => ({
-      keys: brokerKeysOf(key),
-      isWeakened: ({ before, after }) => Number(topicValue(key, {}, after)) > Number(topicValue(key, {}, before)),
+        protectsLess(key, {
+          before: { [key]: topicValue(key, {}, before) },
+          after: { [key]: topicValue(key, {}, after) },
+        }),
     }),
   ),
   {

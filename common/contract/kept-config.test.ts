@@ -17,6 +17,12 @@ test.each<[ConfigMap, ConfigMap, boolean]>([
   [{ "cleanup.policy": "delete" }, { "log.cleanup.policy": "compact" }, true],
   [{ "min.compaction.lag.ms": "5" }, {}, true],
   [{ "remote.storage.enable": "true" }, {}, true],
+  [{ "flush.messages": "1" }, {}, true],
+  [{ "flush.ms": "1000" }, { "log.flush.interval.ms": "10" }, false],
+  [{ "min.insync.replicas": "3" }, { "min.insync.replicas": "2" }, true],
+  [{ "min.insync.replicas": "1" }, { "min.insync.replicas": "2" }, false],
+  [{ "unclean.leader.election.enable": "false" }, { "unclean.leader.election.enable": "true" }, true],
+  [{ "unclean.leader.election.enable": "true" }, {}, false],
   [{ "segment.ms": "999999999999" }, {}, false],
 ])("%j with the defaults %j is kept: %s", (config, cluster, isKept) => {
   const topic = { topicId: topicId("a".repeat(32)), name: "orders", config, partitionCount: 1 };

@@ -1,6 +1,7 @@
-import { type BrokerConfigLayers, NO_BROKER_CONFIG } from "./config-values.ts";
-import { PROTECTING_KEYS, type ProtectingKey, protectingValues, retainsLess } from "./record-deletion-risk.ts";
+import { type BrokerConfigLayers, type ConfigMap, NO_BROKER_CONFIG, topicValue } from "./config-values.ts";
+import { DURABILITY_KEYS, KEEPABLE_KEYS, type KeepableKey, protectsLess } from "./record-protection.ts";
 import type { TopicRow } from "./rows.ts";
+import { REMOTE_STORAGE_KEY } from "./tiering-conflict.ts";
 
 /*
  * The settings that protect a topic's records outlive a change of its owner (docs/adr/0034). They are stored in
@@ -11,25 +12,34 @@ import type { TopicRow } from "./rows.ts";
 export const hasSource = ({ mirror, closedLogs }: TopicRow): boolean =>
   mirror !== undefined || closedLogs !== undefined;
 
-function protectsRecords({ config }: TopicRow, key: ProtectingKey, defaults: readonly BrokerConfigLayers[]): boolean {
+/** No mirror copies these keys, because they describe the local replicas. */
+const LOCAL_KEYS: readonly string[] = [...DURABILITY_KEYS, REMOTE_STORAGE_KEY];
+
+/** The part of `copiedConfig` that stands for the settings of the topic's source; empty if it has no source. */
+export const sourceConfigOf = (topic: TopicRow): ConfigMap =>
+  hasSource(topic)
+    ? Object.fromEntries(Object.entries(topic.copiedConfig ?? {}).filter(([key]) => !LOCAL_KEYS.includes(key)))
+    : {};
+
+function protectsRecords({ config }: TopicRow, key: KeepableKey, defaults: readonly BrokerConfigLayers[]): boolean {
   const own = config[key];
   if (own === undefined) return false;
-  const before = { [key]: own };
   return defaults.some((layers) => {
-    const after = protectingValues({}, layers);
+    const value = topicValue(key, {}, layers);
     // The brokers may not have a changed default yet, so a value that equals it is compared with Kafka's default.
-    return retainsLess(key, { before, after: after[key] === own ? protectingValues({}, NO_BROKER_CONFIG) : after });
+    const after = value === own ? topicValue(key, {}, NO_BROKER_CONFIG) : value;
+    return protectsLess(key, { before: config, after: { [key]: after } });
   });
 }
 
 /**
- * Keeps each of the topic's own settings that retains more than a default.
+ * Keeps each of the topic's own settings that protects records more than a default.
  * @param defaults  the configuration of every broker that may have other defaults.
  * @returns the same row if nothing changes.
  */
 export function withKeptConfig(topic: TopicRow, defaults: readonly BrokerConfigLayers[]): TopicRow {
   const { config, copiedConfig = {} } = topic;
-  const added = PROTECTING_KEYS.filter((key) => !(key in copiedConfig) && protectsRecords(topic, key, defaults));
+  const added = KEEPABLE_KEYS.filter((key) => !(key in copiedConfig) && protectsRecords(topic, key, defaults));
   if (added.length === 0) return topic;
   return {
     ...topic,
@@ -43,7 +53,9 @@ export function withKeptConfig(topic: TopicRow, defaults: readonly BrokerConfigL
  */
 export function withoutKeptKeys(topic: TopicRow, keys: readonly string[]): TopicRow {
   const { copiedConfig = {}, ...row } = topic;
-  if (hasSource(topic) || !keys.some((key) => Object.hasOwn(copiedConfig, key))) return topic;
-  const left = Object.entries(copiedConfig).filter(([key]) => !keys.includes(key));
+  const listed = keys.filter((key) => Object.hasOwn(copiedConfig, key));
+  const released = listed.filter((key) => !hasSource(topic) || LOCAL_KEYS.includes(key));
+  if (released.length === 0) return topic;
+  const left = Object.entries(copiedConfig).filter(([key]) => !released.includes(key));
   return left.length === 0 ? row : { ...row, copiedConfig: Object.fromEntries(left) };
 }

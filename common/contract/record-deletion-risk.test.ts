@@ -1,8 +1,9 @@
 import { expect, test } from "@jest/globals";
-import { type ConfigMap, NO_BROKER_CONFIG } from "./config-values.ts";
-import { deletionRisks, protectingValues, retainsLess } from "./record-deletion-risk.ts";
+import { type ConfigMap, NO_BROKER_CONFIG, topicValue } from "./config-values.ts";
+import { deletionRisks, PROTECTING_KEYS, retainsLess } from "./record-deletion-risk.ts";
 
-const effective = (topic: ConfigMap): ConfigMap => protectingValues(topic, NO_BROKER_CONFIG);
+const effective = (topic: ConfigMap): ConfigMap =>
+  Object.fromEntries(PROTECTING_KEYS.map((key) => [key, topicValue(key, topic, NO_BROKER_CONFIG)]));
 const COMPACT = { "cleanup.policy": "compact" };
 const UNLIMITED = { "retention.ms": "-1" };
 

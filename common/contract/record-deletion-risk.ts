@@ -1,6 +1,6 @@
 import { topicConfigKeys } from "./config-keys.ts";
 import { isTrue, listElements } from "./config-text.ts";
-import { type BrokerConfigLayers, type ConfigMap, topicValue } from "./config-values.ts";
+import type { ConfigMap } from "./config-values.ts";
 
 /*
  * Decides whether a change of a topic's effective settings can delete records that the topic retains now. The commands,
@@ -44,10 +44,6 @@ export interface DeletionRisk {
   /** The key's value after the change; null if it is unknown. */
   readonly value: string | null;
 }
-
-/** The effective values of the protecting keys, for a topic with the overrides `topic`. */
-export const protectingValues = (topic: ConfigMap, layers: BrokerConfigLayers): ConfigMap =>
-  Object.fromEntries(PROTECTING_KEYS.map((key) => [key, topicValue(key, topic, layers)]));
 
 /** NaN if the value is unknown, so that every comparison with it fails. */
 function limitOf(value: string | undefined): number {

@@ -115,10 +115,7 @@ export class TopicCopier {
         issues.push(undescribedIssue(topic.name, result?.errorCode ?? kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION));
         // A mirrored topic still gets its new partitions.
         const local = mirrored.get(topic.name);
-        if (!local?.mirror || local.mirror.state === "checking") return [];
-        // A key that the topic keeps from an earlier owner may be one that the controller accepts from no source.
-        const copied = Object.entries(local.copiedConfig).filter(([key]) => DESCRIBED_KEYS.includes(key));
-        return [{ ...topic, config: Object.fromEntries(copied) }];
+        return local?.mirror && local.mirror.state !== "checking" ? [{ ...topic, config: local.copiedConfig }] : [];
       }
       const values = result.configs.flatMap(({ name, value }) => (value === null ? [] : [[name, value] as const]));
       const { config, problems } = copiedConfigOf(Object.fromEntries(values), mirrored.get(topic.name)?.copiedConfig);

@@ -1,8 +1,9 @@
 // The requests that make a topic match its Topic. The operator and `tidemark up` both send them.
 import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
 import type { AdminRequest, ConfigChange } from "#contract/admin-calls.ts";
-import { hasSource } from "#contract/kept-config.ts";
-import { isProtectingKey, PROTECTING_KEYS, retainsLess } from "#contract/record-deletion-risk.ts";
+import { hasSource, sourceConfigOf } from "#contract/kept-config.ts";
+import { isProtectingKey, retainsLess } from "#contract/record-deletion-risk.ts";
+import { KEEPABLE_KEYS } from "#contract/record-protection.ts";
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
 import { configTexts } from "../resources/kafka-config.ts";
 import type { TopicSpec } from "../resources/topic.ts";
@@ -111,16 +112,17 @@ export const omitsCopiedKeys = (spec: TopicSpec, { copiedConfig = {} }: TopicRow
 /** The protecting keys in which the topic matches `spec`, also by lacking them. */
 export function managedKeys(spec: TopicSpec, row: TopicRow): string[] {
   const { config } = validConfig(spec);
-  return PROTECTING_KEYS.filter((key) => row.config[key] === config[key]);
+  return KEEPABLE_KEYS.filter((key) => row.config[key] === config[key]);
 }
 
 /**
- * The default of a key in `copiedConfig` could delete records, so the key is left to clients. While the topic is
+ * The default of a key in `copiedConfig` could endanger records, so the key is left to clients. While the topic is
  * mirrored, a reset restores the source's value instead, and is skipped only if that value retains less.
  */
-function isKept({ config, copiedConfig = {}, mirror }: TopicRow, key: string): boolean {
+function isKept(row: TopicRow, key: string): boolean {
+  const { config, copiedConfig = {}, mirror } = row;
   if (!Object.hasOwn(copiedConfig, key)) return false;
-  if (mirror === undefined || config[key] === copiedConfig[key]) return true;
+  if (mirror === undefined || config[key] === copiedConfig[key] || !(key in sourceConfigOf(row))) return true;
   return isProtectingKey(key) && retainsLess(key, { before: config, after: copiedConfig });
 }
 

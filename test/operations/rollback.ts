@@ -16,7 +16,13 @@ import { HostedWorld, type OperatorCode } from "./hosted-world.ts";
  * deleted. They delete no topic before its deadline, and reset no setting that protects records.
  */
 
-const CONFIG = { "cleanup.policy": "compact", "retention.ms": "-1" };
+const CONFIG = {
+  "cleanup.policy": "compact",
+  "retention.ms": "-1",
+  "flush.messages": "1",
+  "min.insync.replicas": "3",
+  "unclean.leader.election.enable": "false",
+};
 const NAMES = ["adopted", "renamed", "retained", "applied-again", "applied-later", "pruned"];
 const SETTLE_MS = 30_000;
 
@@ -34,7 +40,7 @@ const remove = (name: string): void => world.kubernetes.remove({ kind: "Topic", 
 const topics = (): (readonly [string | undefined, ConfigMap | undefined])[] =>
   NAMES.map(rowOf).map((row) => [row?.topicId, row?.config]);
 
-await world.start();
+await world.start({ config: { "unclean.leader.election.enable": "true" } });
 await world.pass(SETTLE_MS);
 const adopted = { name: "adopted", partitionCount: 1, replicationFactor: 3, assignments: null, config: CONFIG };
 await world.admin({ kind: "createTopics", topics: [adopted], validateOnly: false });

@@ -231,6 +231,13 @@ describe("a mirrored topic", () => {
   });
 });
 
+test("DescribeMirror omits the kept settings that the controller accepts from no mirror", async () => {
+  const copiedConfig = { "retention.ms": "-1", "min.insync.replicas": "3", "remote.storage.enable": "true" };
+  alone.broker.apply({ topics: [{ ...alone.broker.image.topicByName("t")!, copiedConfig }] });
+  const { topics } = await alone.client.request(describeMirror, 1, { topics: null });
+  expect(JSON.parse(topics[0]!.copiedConfig)).toEqual({ "retention.ms": "-1" });
+});
+
 describe("the local transaction coordinator", () => {
   const transactionalId = "x";
   const init = () => settled(alone.client.request(initProducerId, 5, { transactionalId, transactionTimeoutMs: 9000 }));

@@ -1,3 +1,4 @@
+import { sourceConfigOf } from "#contract/kept-config.ts";
 import { type TopicMirror, withShownFailure } from "#contract/mirror.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import {
@@ -35,7 +36,8 @@ function describe(request: DescribeMirrorRequest, call: Call<DescribeMirrorRespo
       topicId: row.topicId,
       partitionCount: row.partitionCount,
       mirror: row.mirror === undefined ? null : JSON.stringify(inVersion(visibleMirror(row.mirror, call))),
-      copiedConfig: JSON.stringify(row.copiedConfig ?? {}),
+      // A mirror sends these back to resume a topic, and the controller accepts no local key from it.
+      copiedConfig: JSON.stringify(sourceConfigOf(row)),
       ledPartitions: row.mirror === undefined ? [] : ledPartitionsOf(broker, row),
       closedEnds: row.closedLogs?.map(({ logEnd }) => logEnd) ?? [],
     })),

@@ -22,7 +22,7 @@ const response = {
     partitionCount: int32,
     /** A `TopicMirror`; null after the promotion. */
     mirror: string.nullable(),
-    /** `TopicRow.copiedConfig`. */
+    /** The source's settings in `TopicRow.copiedConfig`. */
     copiedConfig: string,
     ledPartitions: array({
       partition: partitionIndex,

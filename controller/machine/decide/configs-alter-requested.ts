@@ -5,6 +5,7 @@ import type { ConfigMap } from "#contract/config-values.ts";
 import type { AdminRequest, AdminResponse, Outcome } from "#contract/admin-calls.ts";
 import type { GroupConfigRow } from "#contract/group-settings.ts";
 import type { TopicRow } from "#contract/rows.ts";
+import { sourceConfigOf } from "#contract/kept-config.ts";
 import { MIN_ISR_KEY } from "#contract/size-defaults.ts";
 import { applyAll, draftOf } from "../apply.ts";
 import { isUserTopic } from "#contract/internal-topics.ts";
@@ -83,7 +84,7 @@ function alter(state: State, asked: Asked): Change | Problem {
     const own = changed("topic", topic.config);
     if (isProblem(own)) return own;
     // While the topic is mirrored, the source's value takes the place of the cluster's default.
-    const config = topic.mirror === undefined ? own : { ...topic.copiedConfig, ...own };
+    const config = topic.mirror === undefined ? own : { ...sourceConfigOf(topic), ...own };
     const row = withConfiguredTiering(state, { ...withoutPendingMinIsr(topic, asked), config }, topic);
     return typeof row === "string"
       ? { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: row }

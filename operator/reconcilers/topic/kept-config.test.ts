@@ -5,7 +5,7 @@ import type { TopicSpec } from "../../resources/topic.ts";
 import { idOf, partitionWith, topicWith } from "../testing/fake-controls.ts";
 import { topicObject, World } from "../testing/world.ts";
 
-const PROTECTING = { "cleanup.policy": "compact", "retention.ms": "-1" };
+const PROTECTING = { "cleanup.policy": "compact", "retention.ms": "-1", "flush.messages": "1" };
 const CONFIG = { ...PROTECTING, "segment.ms": "9" };
 
 const rowOf = (world: World): TopicRow => world.control.status().topics[0]!;
@@ -86,7 +86,7 @@ test.each(Object.entries(changesOfOwner))("%s keeps what protects records, and r
   const [world, name] = await change();
   expect([rowOf(world).config, keptIn(world, name)]).toEqual([PROTECTING, PROTECTING]);
   expect(world.condition("Reconciled", "Topic", name)?.status).toBe("True");
-  expect(messagesOf(world, "ConfigKept")).toEqual([expect.stringContaining("cleanup.policy=compact, retention.ms=-1")]);
+  expect(messagesOf(world, "ConfigKept")).toEqual([expect.stringContaining("retention.ms=-1")]);
   expect(messagesOf(world, "Configured")).toEqual([expect.stringContaining("reset segment.ms (was 9)")]);
   const asked = world.control.requests.length;
   await world.pass(60_000);
@@ -155,4 +155,14 @@ test("a mirrored topic keeps a local retention that is longer than its source's"
   await put(world);
   expect(rowOf(world)).toMatchObject({ config: { "retention.ms": "-1" }, copiedConfig: { "retention.ms": "5" } });
   expect(keptIn(world)).toEqual({ "retention.ms": "-1" });
+});
+
+test("a mirrored topic keeps a setting that no mirror copies, until its Topic lists it", async () => {
+  const mirror = { sourceClusterId: "old", sourceTopicId: idOf("b"), state: "copying" } as const;
+  const copiedConfig = { "retention.ms": "5" };
+  const world = await withRow({ config: { ...copiedConfig, "flush.messages": "1" }, copiedConfig, mirror });
+  await put(world);
+  expect(keptIn(world)).toEqual({ ...copiedConfig, "flush.messages": "1" });
+  await put(world, { config: { ...copiedConfig, "flush.messages": "1" } });
+  expect(rowOf(world).copiedConfig).toEqual(copiedConfig);
 });

@@ -33,7 +33,7 @@ export function statusEvents({ status: shown }: TopicResource, { warning, keptCo
   if (keptConfig instanceof Object && hashOf(keptConfig) !== hashOf(shown?.["keptConfig"] ?? {})) {
     const settings = Object.entries(keptConfig).map(([key, value]) => `${key}=${value}`);
     const message =
-      `The topic keeps settings that this Topic omits, because a reset could delete records: ${settings.join(", ")}. ` +
+      `The topic keeps settings that this Topic omits, because they protect records: ${settings.join(", ")}. ` +
       "To change one, set it in spec.config.";
     events.push({ type: "Normal", reason: "ConfigKept", message });
   }
