@@ -16,7 +16,7 @@ const NO_NETWORK = { exchange: async () => ({ kind: "unreachable", reason: "ther
 
 /** One broker's API on a real port, over partitions and a clock that the test moves. */
 class World {
-  readonly broker = new TestBroker();
+  readonly broker: TestBroker;
   readonly replica: FakeReplica;
   readonly api: HttpApi;
   readonly sockets: Socket[] = [];
@@ -24,7 +24,8 @@ class World {
   isOver = false;
   listener!: ApiListener;
 
-  constructor() {
+  constructor(heapLimitBytes?: number) {
+    this.broker = new TestBroker(heapLimitBytes === undefined ? {} : { heapLimitBytes });
     this.replica = this.broker.addTopic({ name: "orders", id: 1 })[0]!;
     const { context: broker } = this.broker;
     this.api = new HttpApi({
@@ -427,6 +428,23 @@ test("records are appended although no controller can be asked, once it could be
   await world.until(() => world.replica.waiterCount === 1);
   world.replica.commit();
   expect(await (await answer).json()).toMatchObject({ offsets: [{ partition: 0, offset: 0, error_code: null }] });
+});
+
+describe("a long line", () => {
+  const post = async (body: string): Promise<{ status: number; text: string }> => {
+    const headers = { "content-type": "application/x-ndjson", connection: "close" };
+    const response = await fetch(`${world.url}/topics/orders/records`, { method: "POST", headers, body });
+    return { status: response.status, text: await response.text() };
+  };
+
+  test("is rejected by a broker whose heap is too small to parse it", async () => {
+    const line = `{"other":"${"a".repeat(4 * 2 ** 20)}"}\n`;
+    expect(await post(line)).toMatchObject({ status: 422 });
+    await world.listener.close(0);
+    world = new World(72 * 2 ** 20);
+    world.listener = await listenApi({ host: "127.0.0.1", port: 0 }, (...call) => world.api.handle(...call));
+    expect(await post(line)).toEqual({ status: 413, text: expect.stringContaining("line 1: is longer than 3145728") });
+  });
 });
 
 describe("a request", () => {

@@ -1,4 +1,5 @@
 import type { Clock } from "#base/clock.ts";
+import { Semaphore } from "#base/semaphore.ts";
 import { sentBytesOf } from "#base/socket-progress.ts";
 import type { BytePool } from "../../quotas/request-memory.ts";
 import { TransferPace } from "../../quotas/transfer-pace.ts";
@@ -42,6 +43,8 @@ export interface Holding {
 
 /** Bounds the memory of all HTTP request bodies and unsent responses together. */
 export class HttpMemory {
+  /** Long lines are parsed one at a time: each takes up to ten times its size in the heap, outside the pool. */
+  readonly longLines = new Semaphore(1);
   readonly #pool: BytePool;
   readonly #clock: Clock;
   /** Transfers in progress, the oldest first. */

@@ -28,6 +28,11 @@ import { type Holding, OVER_BUDGET } from "../http-memory.ts";
  * character takes six bytes as an escape, and the fields of 50,000 headers take up to 2 MiB.
  */
 export const LINE_BYTES_MAX = 9 * 1024 * 1024;
+/** The limit of the smallest broker, which still fits JSON with its base64 form. */
+const SMALL_LINE_BYTES_MAX = 2.5 * 1024 * 1024;
+/** A pool is an eighth of the heap, so a line of this share takes less than half of the heap while it is parsed. */
+const LINE_POOL_SHARE = 1 / 3;
+const LONG_LINE_BYTES = 64 * 1024;
 /** So many records, or bytes of them, are sent to the leaders at once. */
 const GATHERED_RECORDS_MAX = 1000;
 const GATHERED_BYTES_MAX = 512 * 1024;
@@ -55,6 +60,8 @@ export async function produceLines(api: ApiContext, call: ApiCall): Promise<Repl
   return refused === null ? null : intake.refuse(refused);
 }
 
+type Gathered = ApiError | "full" | "end";
+
 class LineIntake {
   readonly #api: ApiContext;
   readonly #response: ServerResponse;
@@ -67,6 +74,7 @@ class LineIntake {
   #router: RecordRouter | null = null;
   #lineNumber = 0;
   readonly #holding: Holding;
+  readonly #lineBytesMax: number;
 
   constructor(
     api: ApiContext,
@@ -80,6 +88,8 @@ class LineIntake {
     this.#topic = topic;
     this.#format = format;
     this.#holding = api.memory.hold(request.socket);
+    const shareBytes = Math.floor(api.broker.memory.http.limitBytes * LINE_POOL_SHARE);
+    this.#lineBytesMax = Math.min(LINE_BYTES_MAX, Math.max(SMALL_LINE_BYTES_MAX, shareBytes));
   }
 
   /** Null when everything was appended and answered, or when the client has gone. */
@@ -88,11 +98,11 @@ class LineIntake {
       for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
         if (!this.#holding.take(chunk.length)) return serviceUnavailable(OVER_BUDGET);
         this.#api.metrics.bytesIn.add(chunk.length);
-        const refused = await this.#take(this.#cutter.push(chunk));
+        const refused = await this.#take(this.#cutter.push(chunk), { endsLine: chunk.includes("\n") });
         if (refused !== null) return refused;
         if (this.#meter.charge("producer_byte_rate", chunk.length) > 0) await this.#rest();
       }
-      const refused = await this.#take(this.#cutter.end());
+      const refused = await this.#take(this.#cutter.end(), { endsLine: true });
       if (refused !== null) return refused;
     } catch (error) {
       if (request.destroyed && !request.complete) return null;
@@ -122,18 +132,22 @@ class LineIntake {
     }
   }
 
-  async #take(lines: Iterator<Buffer>): Promise<ApiError | null> {
+  async #take(lines: Iterator<Buffer>, { endsLine }: { endsLine: boolean }): Promise<ApiError | null> {
     const { slices } = this.#api.broker;
-    for (;;) {
+    const gather = async (): Promise<Gathered> => {
       if (slices.isUsedUp) await slices.wait();
-      const outcome = await slices.run(this.#gather(lines));
+      return slices.run(this.#gather(lines));
+    };
+    for (;;) {
+      const endsLongLine = endsLine && this.#cutter.restBytes > LONG_LINE_BYTES;
+      const outcome = await (endsLongLine ? this.#inTurn(gather) : gather());
       if (outcome === "end") break;
       // The lines before one at fault are good: they are appended and answered first.
       const stopped = await this.#flush();
       if (stopped !== null || outcome !== "full") return stopped ?? (outcome as ApiError);
     }
     const { restBytes } = this.#cutter;
-    if (restBytes > LINE_BYTES_MAX) return this.#tooLong();
+    if (restBytes > this.#lineBytesMax) return this.#tooLong(this.#lineNumber + 1);
     const stopped = await this.#flush();
     this.#holding.keep(restBytes);
     // An unfinished line holds memory for as long as the client takes to finish it.
@@ -141,12 +155,18 @@ class LineIntake {
     return stopped;
   }
 
+  #inTurn(gather: () => Promise<Gathered>): Promise<Gathered> {
+    // The client is not slow while its line waits.
+    this.#holding.endTransfer();
+    return this.#api.memory.longLines.pass(gather);
+  }
+
   /** Reads lines until they end, a line is at fault, or the gathered records are to be sent. */
-  *#gather(lines: Iterator<Buffer>): Generator<void, ApiError | "full" | "end"> {
+  *#gather(lines: Iterator<Buffer>): Generator<void, Gathered> {
     for (let line = lines.next(); line.done !== true; line = lines.next()) {
       if (++this.#lineNumber % STEP_LINES === 0) yield;
       if (isBlank(line.value)) continue;
-      if (line.value.length > LINE_BYTES_MAX) return this.#tooLong();
+      if (line.value.length > this.#lineBytesMax) return this.#tooLong(this.#lineNumber);
       const refused = this.#put(yield* recordOfLine(line.value, this.#format));
       if (refused !== null) return refused;
       if (this.#router !== null && isLarge(this.#router)) return "full";
@@ -162,8 +182,9 @@ class LineIntake {
     return new ApiError(refused, `line ${this.#lineNumber}: ${refused.message}`);
   }
 
-  #tooLong(): ApiError {
-    return new ApiError({ status: 413 }, `line ${this.#lineNumber + 1}: is longer than ${LINE_BYTES_MAX} bytes`);
+  #tooLong(lineNumber: number): ApiError {
+    const advice = "copy large records with format=binary, or use a Kafka client";
+    return new ApiError({ status: 413 }, `line ${lineNumber}: is longer than ${this.#lineBytesMax} bytes; ${advice}`);
   }
 
   /** Sends the gathered records and answers them. A refusal when any of them failed: no line after them is taken. */
