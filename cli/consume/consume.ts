@@ -11,6 +11,7 @@ import { amountText, StatusLine } from "../terminal/progress-line.ts";
 import { GroupReader } from "../../client/consumer/group-reader.ts";
 import type { ReadRecord } from "../../client/consumer/read-record.ts";
 import type { Encoding } from "../../client/consumer/json-line.ts";
+import { closedOutputCheck } from "./closed-output.ts";
 import { type DecodingOptions, type Decodings, RecordDecoder } from "./record-decoding.ts";
 import { type Formatter, formatter, hasFields, isPrinted } from "./record-format.ts";
 import { filtersOf, RecordSelector } from "./record-selector.ts";
@@ -219,6 +220,7 @@ class Reading {
   readonly #options: ConsumeOptions;
   readonly #reader: TopicReader;
   #groupReader: GroupReader | null = null;
+  #isOutputClosed = false;
 
   constructor(client: KafkaClient, what: What, options: ConsumeOptions) {
     this.#client = client;
@@ -260,11 +262,16 @@ class Reading {
     const onNoOffsets = (): void => {
       nameCheck ??= warnIfCreatedByMistake(access, { kind: "group", name: group, undo: "groups delete" });
     };
+    const isOutputClosed = closedOutputCheck(process.stdout.fd);
     this.#groupReader = new GroupReader(this.#client, this.#reader, { topic, group, start, follows, onNoOffsets });
     await this.#groupReader.read({
       isOver: () => this.#isOver,
       onRecords: async (records, next) => {
         const count = await printer.print(records);
+        if (await isOutputClosed()) {
+          this.#isOutputClosed = true;
+          return records[0]!.offset;
+        }
         return count === records.length ? next : (records[count]?.offset ?? next);
       },
     });
@@ -272,6 +279,6 @@ class Reading {
   }
 
   get #isOver(): boolean {
-    return this.#what.stop.isRequested || this.#what.printer.isDone;
+    return this.#what.stop.isRequested || this.#what.printer.isDone || this.#isOutputClosed;
   }
 }

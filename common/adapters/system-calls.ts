@@ -17,12 +17,18 @@ export interface SystemCalls {
   syncFileSystem(descriptor: number): boolean;
   /** Whether a writeback of the file has failed. A later fsync of this descriptor does not report that error again. */
   hasWriteError(descriptor: number): boolean;
+  /** Whether the other end of a pipe or socket is closed. Does not block. */
+  isHungUp(descriptor: number): boolean;
+  /** The bytes in a pipe's buffer, or 0 after an error. */
+  unreadBytes(pipe: number): number;
 }
 
 /** The C library has no function for cachestat(2). Its number is the same on x64 and arm64. */
 const CACHESTAT = 451n;
 const RWF_NOWAIT = 8;
 const SYNC_FILE_RANGE_WAIT_BEFORE = 1;
+const [POLLERR, POLLHUP] = [0x8, 0x10];
+const FIONREAD = 0x541bn;
 const TWO_32 = 2 ** 32;
 
 const DEFINITIONS = {
@@ -32,14 +38,17 @@ const DEFINITIONS = {
   sendfile: { arguments: ["i32", "i32", "pointer", "u64"], return: "i32" },
   syncfs: { arguments: ["i32"], return: "i32" },
   sync_file_range: { arguments: ["i32", "i64", "i64", "u32"], return: "i32" },
+  poll: { arguments: ["pointer", "u64", "i32"], return: "i32" },
+  ioctl: { arguments: ["i32", "u64", "pointer"], return: "i32" },
 } as const;
 
 function bind(ffi: typeof import("node:ffi")): SystemCalls {
-  const { getpagesize, syscall, preadv2, sendfile, syncfs, sync_file_range } = ffi.dlopen(null, DEFINITIONS).functions;
+  const { functions } = ffi.dlopen(null, DEFINITIONS);
+  const { getpagesize, syscall, preadv2, sendfile, syncfs, sync_file_range, poll, ioctl } = functions;
   const pageBytes = getpagesize();
-  // The structures of all calls, as 64-bit fields: a file range, five page counts, and an iovec.
-  const fields = new DataView(new ArrayBuffer(72));
-  const [range, counts, iovec] = [0, 16, 56].map((at) => ffi.getRawPointer(fields.buffer) + BigInt(at));
+  // The structures of all calls, as 64-bit fields: a file range, five page counts, an iovec, and a pollfd.
+  const fields = new DataView(new ArrayBuffer(80));
+  const [range, counts, iovec, pollfd] = [0, 16, 56, 72].map((at) => ffi.getRawPointer(fields.buffer) + BigInt(at));
   const lastByte = new Uint8Array(new ArrayBuffer(1));
   const readCached: SystemCalls["readCached"] = (target, descriptor, position) => {
     fields.setBigUint64(56, ffi.getRawPointer(target), true);
@@ -67,6 +76,11 @@ function bind(ffi: typeof import("node:ffi")): SystemCalls {
     },
     syncFileSystem: (descriptor) => syncfs(descriptor) === 0,
     hasWriteError: (descriptor) => sync_file_range(descriptor, 0n, 0n, SYNC_FILE_RANGE_WAIT_BEFORE) !== 0,
+    isHungUp(descriptor) {
+      fields.setInt32(72, descriptor, true);
+      return poll(pollfd!, 1n, 0) === 1 && (fields.getUint16(78, true) & (POLLERR | POLLHUP)) !== 0;
+    },
+    unreadBytes: (pipe) => (ioctl(pipe, FIONREAD, counts!) === 0 ? fields.getInt32(16, true) : 0),
   };
 }
 

@@ -155,7 +155,8 @@ const cli: readonly Layer[] = [
     may: ["common", "client", "console/server", "cli/terminal", "cli/client", "cli/local"],
     hint: "the command selects a cluster and a port, and console/ does the rest",
   },
-  commandLayer("cli/consume"),
+  // A group member asks the kernel whether its output is closed.
+  { path: "cli/consume", may: [...commands, "common/adapters/system-calls"], hint: commandHint },
   // It reads the JSON that `consume` prints.
   {
     path: "cli/produce",

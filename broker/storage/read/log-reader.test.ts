@@ -22,6 +22,8 @@ const pageCache = (isCached: () => boolean): SystemCalls => ({
   sendFile: () => 0,
   syncFileSystem: () => false,
   hasWriteError: () => false,
+  isHungUp: () => false,
+  unreadBytes: () => 0,
 });
 const WARM = pageCache(() => true);
 
