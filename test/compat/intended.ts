@@ -15,4 +15,110 @@ export interface Corrected {
   readonly test: string;
 }
 
-export const corrected: readonly Corrected[] = [];
+export const corrected: readonly Corrected[] = [
+  {
+    title: "The topic of a deleted Topic is deleted after 24 hours",
+    reason: "One kubectl delete or GitOps prune destroyed the records within seconds.",
+    test: "operator/reconcilers/topic/deletion-delay.test.ts",
+  },
+  {
+    title: "`TidemarkTopicDeletionPending` fires for each topic that has records",
+    reason: "With a delay by default, every intended deletion would have raised a warning.",
+    test: "tools/rules/topic-deletion-cases.ts",
+  },
+  {
+    title: "A Topic that takes over a topic keeps the omitted settings that protect records",
+    reason: "The default retention deleted the records of an adopted topic.",
+    test: "operator/reconcilers/topic/kept-config.test.ts",
+  },
+  {
+    title: "A new Cluster waits if its store has a backup of its name",
+    reason: "Clients wrote to an empty or outdated cluster before anyone noticed the backup.",
+    test: "controller/backup/backup-check.test.ts",
+  },
+  {
+    title: "`tidemark up` without `-f` keeps the last Cluster's settings",
+    reason: "The default retention deleted records that the Cluster's file had retained.",
+    test: "cli/up/local-settings.test.ts",
+  },
+  {
+    title: "A re-created container keeps omitted `KAFKA_*` variables that protect records",
+    reason: "The default retention deleted records that the variable had retained.",
+    test: "cli/up/kept-variables.test.ts",
+  },
+  {
+    title: "`configs set` and `configs unset` ask before a change that can delete records",
+    reason: "A mistyped value deleted records within five minutes.",
+    test: "test/e2e/config-confirmation.test.ts",
+  },
+  {
+    title: "`max.compaction.lag.ms` closes a compacted topic's active segment",
+    reason: "An erased value stayed readable until segment.ms had passed and another record arrived.",
+    test: "broker/storage/compaction/compaction-lag.test.ts",
+  },
+  {
+    title: "Timestamp limits apply to each record of a compressed batch",
+    reason: "Compression bypassed the limit.",
+    test: "broker/handlers/records/00-produce.test.ts",
+  },
+  {
+    title: "An HTTP read with `group=` must choose what it commits",
+    reason: "The group of a reader that failed skipped the records that it had not read.",
+    test: "broker/http/api/http-api.test.ts",
+  },
+  {
+    title: "An event stream with `group=` commits only confirmed events",
+    reason: "The group of a reader that failed skipped the events in its connection's buffers.",
+    test: "broker/http/api/http-api.test.ts",
+  },
+  {
+    title: "HTTP reads add `key_base64` and `value_base64` to JSON that would be stored as other bytes",
+    reason: "A pipe from one topic to another changed keys, and turned the value null into a tombstone.",
+    test: "broker/http/api/round-trip.test.ts",
+  },
+  {
+    title: "`consume --group` commits nothing once its output is closed",
+    reason: "The group skipped the records that were still in the pipe.",
+    test: "cli/consume/closed-output.test.ts",
+  },
+  {
+    title: "A share group's last attempts take one poll each",
+    reason: "A poison record caused healthy records to be archived.",
+    test: "broker/handlers/share-groups/share-last-attempts.test.ts",
+  },
+  {
+    title: "Dead letters have their record's headers",
+    reason: "A dead letter lost the header with its schema id, and could not be decoded.",
+    test: "broker/dead-letters/dead-letter-writer.test.ts",
+  },
+  {
+    title: "`mirror wait-group` and `mirror verify` compare the configs of share groups",
+    reason: "A moved group archived records without dead letters, skipped records or read aborted ones.",
+    test: "test/e2e/mirror-group-configs.test.ts",
+  },
+  {
+    title: "A change of a decimal's scale or of a time unit is incompatible",
+    reason: "After a change of scale, Java read 9.99 as 0.0999.",
+    test: "broker/registry/units.test.ts",
+  },
+  {
+    title: "A Protobuf change that loses values is incompatible",
+    reason: "Readers silently truncated numbers, or kept only the last of several values.",
+    test: "common/schemas/protobuf/compatibility.test.ts",
+  },
+  {
+    title: "`schemas register` and `schemas check` reject a file that is not a schema",
+    reason: "Such a file was registered as a schema that accepts everything.",
+    test: "cli/schemas/schema-file.test.ts",
+  },
+  {
+    title: "A quoted decimal is an amount",
+    reason: "Following the error's advice stored another amount.",
+    test: "client/schemas/encoding/schema-encoder.test.ts",
+  },
+  {
+    title: "In filters, `/` on a JSON number keeps the fraction",
+    reason: "A filter missed records whose numbers were whole.",
+    test: "client/filters/filters.test.ts",
+  },
+];
