@@ -58,7 +58,16 @@ const text = (input: string, value: unknown): Sample => ({ bytes: Buffer.from(in
 
 export function httpTargets(): Target[] {
   const start = { kind: "offset", offset: 5 };
-  const query = { start, partition: "1", limit: 10, format: "text", group: null, follows: false, lastEventId: null };
+  const query = {
+    start,
+    partition: "1",
+    limit: 10,
+    format: "text",
+    group: null,
+    commit: null,
+    follows: false,
+    lastEventId: null,
+  };
   return [
     ...(Object.keys(VALUES) as Format[]).flatMap(bodyTargets),
     {
