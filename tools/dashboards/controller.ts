@@ -75,6 +75,10 @@ const cluster = [
     description: "Scheduled topics still work, and can be kept. Deleted topics have data that is not yet removed.",
     lines: [
       { query: `max(tidemark_controller_pending_topic_deletions${c})`, legend: "scheduled" },
+      {
+        query: `sum(max by (topic) (tidemark_controller_pending_deletion_partitions${c})) or vector(0)`,
+        legend: "scheduled partitions",
+      },
       { query: `max(tidemark_controller_deletions${c})`, legend: "deleted" },
     ],
   }),
