@@ -87,6 +87,8 @@ export async function run(context: Context): Promise<string> {
     await until(`${gone} is gone`, isGone, { limitMs: STEP_LIMIT_MS });
   });
   if (!(await context.topics()).includes(kept)) throw new Error(`${kept} is gone although it was to be retained`);
+  // With two replicas, the topic would be below min ISR in every roll of a later scenario.
+  await context.asked(await context.bootstrap(), (admin) => admin.deleteTopics({ topics: [kept] }));
   await delaysDeletion(context, grown, () => context.check(written.target, written.ackedOf));
   return `3 to 5 partitions, 2 to 3 replicas, ${read} records still there; one retained, one deleted, one delayed`;
 }
