@@ -1,4 +1,3 @@
-import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { Run } from "#testing/tidemark.ts";
@@ -7,6 +6,7 @@ import { requestJson } from "../../cli/local/json-request.ts";
 import { Site } from "../../cli/up/testing/site.ts";
 import { readText } from "../../cli/local/files.ts";
 import { operatorAnswers } from "./operator-answers.ts";
+import { plainClusterOption, unpack } from "./stored/archive.ts";
 import { CUTOVER_OPTIONS, TOPICS } from "./stored/cutover.ts";
 import { DEMOTED, DEMOTED_OPTIONS } from "./stored/demoted.ts";
 import { ENCODED, LEVEL, MIRRORED, SOFT_DELETED, UP_OPTIONS } from "./stored/migrated.ts";
@@ -77,9 +77,9 @@ class Asked {
   }
 
   /** Runs commands against a stored cluster that has what they show. */
-  async ofFixture(name: string, commands: readonly string[]): Promise<Facts> {
+  async ofFixture(name: string, commands: readonly string[], options: readonly string[] = []): Promise<Facts> {
     try {
-      await this.#open(name);
+      await this.#open(name, options);
       for (const command of commands) await this.ask(...command.split(" "));
       return this.facts;
     } finally {
@@ -154,9 +154,10 @@ class Asked {
   }
 
   async #open(fixture: string, options: readonly string[] = []): Promise<void> {
-    const archive = path.join(import.meta.dirname, "stored", `${fixture}.tar.gz`);
-    execFileSync("tar", ["-xzf", archive, "-C", this.#site.folder]);
-    await this.#site.up(...options).ready();
+    unpack(path.join(import.meta.dirname, "stored", `${fixture}.tar.gz`), this.#site);
+    // A fixture has no settings, so its first start needs a Cluster.
+    const cluster = options.includes("-f") ? [] : plainClusterOption(this.#site);
+    await this.#site.up(...options, ...cluster).ready();
   }
 
   async #mirroring(): Promise<void> {
@@ -288,7 +289,10 @@ export async function answerSurface(): Promise<Surface> {
     ...(await new Asked().ofDemotion()),
     ...(await new Asked().ofMigration()),
     ...(await new Asked().all()),
-    ...(await new Asked().ofFixture("secured", SECURITY_COMMANDS)),
+    ...(await new Asked().ofFixture("secured", SECURITY_COMMANDS, [
+      "-f",
+      path.join(import.meta.dirname, "stored/secured.yaml"),
+    ])),
     ...(await new Asked().ofFixture("transactional", TRANSACTION_COMMANDS)),
     ...(await new Asked().ofCutover()),
     ...(await new Asked().ofStoreCheck()),
