@@ -34,7 +34,7 @@ const SAFE: DeletionCheck = { endangered: [], unknown: null };
 
 /**
  * Changes nothing. Sends no request unless a changed key decides which records are retained.
- * @throws TidemarkError if the brokers would reject the change, so that nobody is asked to confirm it.
+ * @throws TidemarkError if the brokers would reject the change, so the user is not asked to confirm an invalid one.
  */
 export async function checkDeletion(
   client: AdminClient,
