@@ -16,7 +16,7 @@ OUT ?= .cache/tidemark-image$(IMAGE_SUFFIX).tar
 IMAGE_FLAGS = --arch "$(ARCH)" --builder "$(BUILDER)" --base "$(BASE_IMAGE)"
 # These targets and the processes that they start use the compile cache that `make setup` fills. Benchmarks and checks
 # of the package and the image do not, because they must start processes as users do.
-CACHED := test test-changed test-integration test-all test-properties check compat compat-roll e2e histories chaos degraded sim sim-store sim-mirror sim-smoke sim-ci \
+CACHED := test test-changed test-integration test-all test-properties check compat compat-roll e2e histories chaos degraded sim sim-store sim-mirror sim-ci \
 	conformance conformance-ci conformance-mirroring conformance-security dump-check test-crds test-crds-oldest \
 	panels-check drill soak compat-roll-ci
 $(CACHED): export NODE_COMPILE_CACHE := $(CURDIR)/node_modules/.cache/tidemark
@@ -29,20 +29,29 @@ NIGHTLY_ONLY = $(shell $(NODE) -p 'require("./test/jest/integration.ts").NIGHTLY
 # The unit tests of which `make test` runs only a sample of the seeds or crash points.
 SAMPLED = $(shell grep -rl --include='*.test.ts' --exclude-dir=node_modules '^import .*testing/sample\.ts' *)
 
-##@ Everyday targets
+# Prints the described targets of the first $(1) groups, or of all groups.
+list-targets = awk -v last=$(1) 'BEGIN { FS = ":.*\#\# " } \
+	/^\#\#@ / { if (last && groups == last) exit; printf "%s%s\n", groups++ ? "\n" : "", substr($$0, 5) } \
+	/^[a-z0-9-]+:.*\#\# / { printf "  make %-24s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-.PHONY: help
-help: ## List all targets
-	@awk 'BEGIN { FS = ":.*## " } /^##@ / { printf "%s%s\n", groups++ ? "\n" : "", substr($$0, 5) } \
-		/^[a-z0-9-]+:.*## / { printf "  make %-20s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
-
-.PHONY: setup
-setup: ## Install Node 26 and the dependencies; ./tidemark and the other targets do so on first use
-	@node .ci/setup.mjs
+##@ Run Tidemark
 
 .PHONY: demo
 demo: setup ## Run the demo: three brokers, real data, a killed leader, nothing lost (INPUT=file uses your own data)
 	@$(NODE) examples/demo/main.ts $(if $(INPUT),--input "$(INPUT)")
+
+.PHONY: image
+image: IMAGE_SUFFIX = $(if $(filter dev,$(VARIANT)),-dev)
+image: setup ## Build the image as a tar file (VARIANT=dev, IMAGE=name:tag, OUT=file, ARCH=amd64|arm64|both, BUILDER=docker)
+	@$(NODE) tools/image/build.ts $(OUT) $(IMAGE) --variant "$(VARIANT)" $(IMAGE_FLAGS)
+
+.PHONY: kind
+# Its image has another tag, so it must not replace the archive of `make image`.
+kind: OUT := $(if $(filter file,$(origin OUT)),.cache/tidemark-kind-image.tar,$(OUT))
+kind: setup ## Install the chart and quickstart on a three-node kind cluster (NODE_IMAGE=name:tag), or on that of KUBECONFIG
+	@$(NODE) tools/kind.ts $(OUT) $(IMAGE) $(IMAGE_FLAGS)
+
+##@ Develop
 
 .PHONY: test-changed
 test-changed: setup ## Run the tests of `make test` that your uncommitted changes reach, and name their nightly parts (BASE=main adds your commits)
@@ -52,10 +61,6 @@ test-changed: setup ## Run the tests of `make test` that your uncommitted change
 .PHONY: test
 test: setup ## Run the unit tests and a failover of a real cluster (T=path selects any tests, integration tests too)
 	@$(if $(T),,TEST_SAMPLE=1) $(JEST) $(if $(T),$(T),$(INTEGRATION:%='--testPathIgnorePatterns=<rootDir>/%'))
-
-.PHONY: test-integration
-test-integration: setup ## Run the tests that `make test` omits: real clusters, the image, the package, slow tests and all seeds (S=core: as in CI)
-	@$(JEST) $(INTEGRATION:%=./%) $(SAMPLED:%=./%) $(if $(filter core,$(S)),$(NIGHTLY_ONLY:%='--testPathIgnorePatterns=<rootDir>/%'))
 
 .PHONY: check
 check: setup ## Check formatting, lint, types and the repository's own rules
@@ -73,17 +78,6 @@ format: setup ## Format all files
 sim: setup ## Run the simulator for SEEDS seeds, starting at SEED (ARGS="--with damage --trace")
 	@$(NODE) test/simulation/main.ts --seed $(SEED) --seeds $(SEEDS) $(ARGS)
 
-.PHONY: image
-image: IMAGE_SUFFIX = $(if $(filter dev,$(VARIANT)),-dev)
-image: setup ## Build the image as a tar file (VARIANT=dev, IMAGE=name:tag, OUT=file, ARCH=amd64|arm64|both, BUILDER=docker)
-	@$(NODE) tools/image/build.ts $(OUT) $(IMAGE) --variant "$(VARIANT)" $(IMAGE_FLAGS)
-
-.PHONY: kind
-# Its image has another tag, so it must not replace the archive of `make image`.
-kind: OUT := $(if $(filter file,$(origin OUT)),.cache/tidemark-kind-image.tar,$(OUT))
-kind: setup ## Install the chart and quickstart on a three-node kind cluster (NODE_IMAGE=name:tag), or on that of KUBECONFIG
-	@$(NODE) tools/kind.ts $(OUT) $(IMAGE) $(IMAGE_FLAGS)
-
 .PHONY: ci
 ci: ## Run every check that must pass before a change is merged (INSTALL_PACKAGES=1 installs missing system packages)
 	@.ci/run
@@ -95,6 +89,24 @@ nightly: setup ## Run all other checks, with seeds from the date (PARTS="fuzzing
 .PHONY: clean
 clean: ## Remove dependencies, caches, build output and the data of `tidemark up`
 	rm -rf node_modules .cache coverage dist tidemark-data
+
+.PHONY: help-all
+help-all: ## List all targets: further tests, simulators, benchmarks and generators
+	@$(call list-targets,0)
+
+##@ The checkout
+
+.PHONY: help
+help: ## List the targets that you need first
+	@$(call list-targets,2)
+
+.PHONY: setup
+setup: ## Install Node 26 and the dependencies; ./tidemark and the other targets do so on first use
+	@node .ci/setup.mjs
+
+.PHONY: hooks
+hooks: ## Run `make check` before every commit of this checkout
+	@git config core.hooksPath .githooks
 
 ##@ Generated files and releases
 
@@ -118,11 +130,11 @@ release: setup ## Build images, chart, npm tarball, SBOMs and checksums, and pri
 chart: setup ## Generate the chart's CRDs, README and dashboards
 	@$(NODE) tools/generate/main.ts
 
-.PHONY: hooks
-hooks: ## Run `make check` before every commit of this checkout
-	@git config core.hooksPath .githooks
-
 ##@ Tests
+
+.PHONY: test-integration
+test-integration: setup ## Run the tests that `make test` omits: real clusters, the image, the package, slow tests and all seeds (S=core: as in CI)
+	@$(JEST) $(INTEGRATION:%=./%) $(SAMPLED:%=./%) $(if $(filter core,$(S)),$(NIGHTLY_ONLY:%='--testPathIgnorePatterns=<rootDir>/%'))
 
 .PHONY: test-all
 test-all: setup ## Run the tests of both `make test` and `make test-integration`
@@ -219,10 +231,6 @@ sim-mirror: setup ## Run the mirror between two simulated clusters (SEED, SEEDS;
 .PHONY: sim-operator
 sim-operator: setup ## Check that the operator converges after random edits and faults (SEED, SEEDS; ARGS=--trace)
 	@$(NODE) test/convergence/main.ts --seed $(SEED) --seeds $(SEEDS) $(ARGS)
-
-.PHONY: sim-smoke
-sim-smoke: setup ## Simulate twenty seeds
-	@$(NODE) test/simulation/main.ts --seed 1 --seeds 20
 
 .PHONY: sim-ci
 sim-ci: setup ## Simulate 2,000 seeds, check their coverage, and find the plants (ARGS="COUNT FIRST-SEED --no-plants")

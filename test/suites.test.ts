@@ -36,9 +36,17 @@ test("`make test T=…` selects an integration test too", () => {
   expect(filesOf("test", "T=test/e2e/local.test.ts")).toEqual(["test/e2e/local.test.ts"]);
 });
 
-test("`make help` lists every target", () => {
+const listedBy = (target: string): string[] =>
+  execFileSync("make", ["--silent", target], { cwd: root, encoding: "utf8" }).match(/(?<=^ {2}make )\S+/gm) ?? [];
+
+test("`make help` lists at most a dozen targets, and names `make help-all`", () => {
+  const listed = listedBy("help");
+  expect(listed).toEqual(expect.arrayContaining(["demo", "test", "help-all"]));
+  expect(listed.length).toBeLessThanOrEqual(12);
+});
+
+test("`make help-all` lists every target", () => {
   const targets = readFileSync(path.join(root, "Makefile"), "utf8").match(/(?<=^\.PHONY: ).+/gm);
-  const help = execFileSync("make", ["--silent", "help"], { cwd: root, encoding: "utf8" });
   expect(targets).toContain("e2e");
-  expect(help.match(/(?<=^ {2}make )\S+/gm)).toEqual(targets);
+  expect(listedBy("help-all")).toEqual(targets);
 });

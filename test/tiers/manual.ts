@@ -1,7 +1,8 @@
 /** The Makefile's targets that no tier runs, by the reason. */
 export const manualTargets: Readonly<Record<string, readonly string[]>> = {
   "runs a tier": ["ci", "nightly"],
-  "prepares or cleans a checkout, and checks nothing": ["help", "setup", "clean", "hooks", "format", "kube-up"],
+  "lists the targets": ["help", "help-all"],
+  "prepares or cleans a checkout, and checks nothing": ["setup", "clean", "hooks", "format", "kube-up"],
   "writes files of the repository; `make test` fails if crds/, the chart or a generated page is out of date": [
     "crds",
     "chart",
@@ -11,7 +12,6 @@ export const manualTargets: Readonly<Record<string, readonly string[]>> = {
   "builds artifacts; the integration tests and test-container build them with the same code": ["image", "release"],
   "is `make test` and `make test-integration` together": ["test-all"],
   "runs some of the files of `make test`": ["test-changed"],
-  "runs some of the seeds of sim-ci": ["sim-smoke"],
   "leaves a cluster running; test-kind runs it, and removes the cluster": ["kind"],
   "measures speed or memory, which needs an idle machine and a reader of the figures": [
     "bench",
