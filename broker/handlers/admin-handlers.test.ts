@@ -419,12 +419,10 @@ describe("InitProducerId", () => {
     expect(await client.request(initProducerId, 0, request)).toMatchObject({ errorCode: 0, producerId: 7 });
   });
 
-  test("refuses transactional ids, and gives a producer that lost its state a fresh id", async () => {
+  test("gives a producer that lost its state a fresh id", async () => {
     const broker = new TestBroker();
     broker.admin = async () => ({ kind: "allocateProducerIds", first: 7, count: 9 });
     const client = broker.connect();
-    const transactional = await client.request(initProducerId, 5, { ...request, transactionalId: "tx" });
-    expect(transactional).toMatchObject({ errorCode: 48, producerId: -1 });
     const again = await client.request(initProducerId, 3, { ...request, producerId: 3, producerEpoch: 4 });
     expect(again).toMatchObject({ errorCode: 0, producerId: 7, producerEpoch: 0 });
     await settle();

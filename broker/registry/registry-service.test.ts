@@ -37,7 +37,7 @@ const unavailable = (text: string): object => ({ ok: false, status: 503, message
 
 test("the topic is not created while a broker runs an older version", async () => {
   const { broker, ask } = start();
-  broker.apply({ brokers: [brokerRow(3)] });
+  broker.apply({ brokers: [brokerRow(3, { abilities: [] })] });
   expect(await ask({ operation: "listSubjects" })).toMatchObject(unavailable("broker 3 runs an older version"));
   expect(broker.asked).toEqual([]);
 });

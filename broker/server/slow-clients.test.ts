@@ -33,7 +33,6 @@ class World {
   readonly shareStore = new FakeStateStore();
   readonly broker = new TestBroker({
     heapLimitBytes: 8 * POOL_BYTES,
-    servesShareGroups: true,
     shareStore: this.shareStore,
   });
   readonly memory = this.broker.context.memory;

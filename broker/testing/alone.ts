@@ -38,9 +38,6 @@ interface AloneOptions {
   readonly logConfig?: LogConfig;
   readonly heapBytes?: number;
   readonly slabs?: SlabPool;
-  readonly servesTransactions?: boolean;
-  readonly servesConsumerGroups?: boolean;
-  readonly servesShareGroups?: boolean;
   /** It coordinates consumer groups, too, in one partition. */
   readonly hasGroups?: boolean;
   readonly otherTopics?: readonly Pick<TopicSpec, "name" | "id" | "config">[];
@@ -85,7 +82,7 @@ export class Alone {
         me: 1 as BrokerId,
         tasks: new Scheduler(clock),
         cluster: this.broker.image,
-        controller: { send: () => {}, hasFeature: () => false },
+        controller: { send: () => {}, hasFeature: () => true },
         logs: new LogFolders({ disk, clock, logger: silent, slabs: options.slabs }, this.#folder),
         keeper: DISCARDING_KEEPER,
         clusterId: () => "c",

@@ -26,8 +26,7 @@ export class CoordinatorScene {
   readonly #logs: readonly FakeReplica[];
 
   private constructor(heapBytes: number) {
-    const abilities = { servesTransactions: true, servesConsumerGroups: true, servesShareGroups: true };
-    const broker = new TestBroker({ ...abilities, heapBytes, config: CONFIG });
+    const broker = new TestBroker({ heapBytes, config: CONFIG });
     this.broker = broker;
     broker.admin = async () => ({ kind: "allocateProducerIds", first: 1, count: 1_000_000 });
     const ask = async (_broker: number, { api, version, body }: Parameters<AskBroker>[1]) => ({

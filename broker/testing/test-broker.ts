@@ -13,7 +13,7 @@ import type { Logger } from "#base/logging.ts";
 import { Metrics } from "#base/metrics.ts";
 import type { Random } from "#base/random.ts";
 import type { SlabPool } from "#base/slab-pool.ts";
-import { type Able, CONSUMER_GROUPS, SHARE_GROUPS, SYNCED_TRANSACTIONS, TRANSACTIONS } from "#contract/abilities.ts";
+import { ABILITIES } from "#contract/abilities.ts";
 import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { BrokerRow, MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import { StateMemory } from "../client-state/state-memory.ts";
@@ -56,6 +56,7 @@ export const brokerRow = (id: number, changes: Partial<BrokerRow> = {}): BrokerR
   rack: null,
   isFenced: false,
   isShuttingDown: false,
+  abilities: ABILITIES,
   ...changes,
 });
 
@@ -69,24 +70,7 @@ export interface TopicSpec {
   readonly row?: Partial<PartitionRow>;
 }
 
-/** What every broker serves, those that the test adds too. */
-interface Abilities {
-  readonly servesTransactions?: boolean;
-  /** Groups of KIP-848. */
-  readonly servesConsumerGroups?: boolean;
-  readonly servesShareGroups?: boolean;
-}
-
-function able({ servesTransactions, servesConsumerGroups, servesShareGroups }: Abilities): Able {
-  const abilities = [
-    ...(servesTransactions === true ? [TRANSACTIONS, SYNCED_TRANSACTIONS] : []),
-    ...(servesConsumerGroups === true ? [CONSUMER_GROUPS] : []),
-    ...(servesShareGroups === true ? [SHARE_GROUPS] : []),
-  ];
-  return abilities.length === 0 ? {} : { abilities };
-}
-
-interface TestBrokerOptions extends Abilities {
+interface TestBrokerOptions {
   config?: Record<string, string>;
   /** The heap from which the limits of client state follow. Omitted: there are no limits. */
   heapBytes?: number;
@@ -136,8 +120,6 @@ export class TestBroker {
   /** What becomes of requests to brokers, this one too. */
   ask: AskBroker = async () => ({ kind: "unsent" });
   readonly #replicas = new Map<string, FakeReplica>();
-  /** What every broker can do of which it does not say so itself. */
-  readonly #able: Able;
   #sequence = 0;
 
   #ids = 0;
@@ -145,7 +127,6 @@ export class TestBroker {
 
   constructor(options: TestBrokerOptions = {}) {
     const { clock, image } = this;
-    this.#able = able(options);
     const logger = this.#logger();
     this.memory = new StateMemory({ clock, logger }, options.heapBytes ?? Number.POSITIVE_INFINITY);
     const parts: BrokerParts = {
@@ -215,9 +196,8 @@ export class TestBroker {
 
   apply(rows: Partial<MetadataRows>): void {
     const version = { controllerEpoch: 1 as ControllerEpoch, sequence: ++this.#sequence };
-    const brokers = (rows.brokers ?? []).map((row) => ({ ...this.#able, ...row }));
-    this.image.applyDelta({ ...NO_ROWS, ...rows, brokers }, version);
-    this.context.recentlyCrashed.observe(brokers);
+    this.image.applyDelta({ ...NO_ROWS, ...rows }, version);
+    this.context.recentlyCrashed.observe(rows.brokers ?? []);
   }
 
   /** Puts a topic into the metadata, and its partitions onto this broker if it is one of the replicas. */

@@ -45,7 +45,7 @@ beforeEach(async () => {
     { length: PARTITIONS },
     (_, partition) => new StoredPartition(store, { topicId: idOf(1), partition }),
   );
-  alone = new Alone(new MemoryDisk(), { partitions: PARTITIONS, servesShareGroups: true, shareStore });
+  alone = new Alone(new MemoryDisk(), { partitions: PARTITIONS, shareStore });
   await start(1);
 });
 

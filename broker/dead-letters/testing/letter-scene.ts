@@ -43,7 +43,6 @@ export class LetterScene {
   }: { config?: ConfigMap; hasAcls?: boolean; sourceName?: string } = {}) {
     const authorization = { superUsers: [], mode: "Enforce" } as const;
     const broker = new TestBroker({
-      servesShareGroups: true,
       shareStore: this.store,
       config,
       ...(hasAcls && { authorization }),

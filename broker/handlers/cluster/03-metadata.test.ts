@@ -138,7 +138,7 @@ describe("a topic that brokers write for themselves", () => {
 
   test("is not there before brokers need it, whoever names it", async () => {
     const broker = new TestBroker();
-    const { topics } = await ask(broker.connect(), [{ name: "__transaction_state" }], { creates: true });
+    const { topics } = await ask(broker.connect(), [{ name: "__share_group_state" }], { creates: true });
     expect([topics[0]?.errorCode, broker.asked]).toEqual([kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION, []]);
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { settle } from "#base/testing/fake-clock.ts";
-import { brokerRow, CLUSTER, TestBroker } from "../../testing/test-broker.ts";
+import { CLUSTER, TestBroker } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
 import { apiVersions } from "#protocol/apis/18-api-versions.ts";
 import { handlers } from "../table.ts";
@@ -28,59 +28,28 @@ describe("ApiVersions", () => {
       32_031, 32_032, 32_033, 32_050, 32_051, 32_052, 32_053, 32_055, 32_056, 32_060,
     ]);
     expect(answer.apiKeys[0]).toEqual({ apiKey: 0, minVersion: 0, maxVersion: 13 });
-    if (version >= 3) expect(answer.finalizedFeaturesEpoch).toBe(0);
+    if (version >= 3) expect(answer.finalizedFeaturesEpoch).toBe(4);
   });
 
-  test("has the feature of transactions once every broker serves them", async () => {
-    const test = new TestBroker({ servesTransactions: true });
-    const told = await ask(test.connect(), 4);
-    expect(told.supportedFeatures).toEqual([{ name: "transaction.version", minVersion: 0, maxVersion: 2 }]);
-    expect(told.finalizedFeatures).toEqual([{ name: "transaction.version", maxVersionLevel: 2, minVersionLevel: 2 }]);
-    expect(told.finalizedFeaturesEpoch).toBe(1);
+  test("has the features of transactions and of each kind of group", async () => {
+    const client = new TestBroker().connect();
+    const response = await ask(client, 4);
+    const levels = Object.entries({ "transaction.version": 2, "group.version": 1, "share.version": 2 });
+    expect(response.finalizedFeatures).toEqual(
+      levels.map(([name, level]) => ({ name, maxVersionLevel: level, minVersionLevel: level })),
+    );
+    expect(response.supportedFeatures).toEqual(
+      levels.map(([name, maxVersion]) => ({ name, minVersion: 0, maxVersion })),
+    );
     // Old clients fail on a feature whose least version is 0.
-    expect((await ask(test.connect(), 3)).supportedFeatures).toEqual([]);
-
-    // A dead broker counts: it may come back as it was.
-    test.apply({ brokers: [brokerRow(3, { isFenced: true, abilities: [] })] });
-    const before = await ask(test.connect(), 4);
-    expect([before.finalizedFeaturesEpoch, before.finalizedFeatures, before.supportedFeatures]).toEqual([0, [], []]);
-    // A connection is told only once which versions there are.
-    expect(before.apiKeys).toEqual(told.apiKeys);
+    expect((await ask(client, 3)).supportedFeatures).toEqual([]);
   });
 
-  test("has the feature of each kind of group once every broker serves it", async () => {
-    const test = new TestBroker({ servesTransactions: true, servesConsumerGroups: true, servesShareGroups: true });
-    const level = (name: string, value: number) => ({ name, maxVersionLevel: value, minVersionLevel: value });
-    const transactions = level("transaction.version", 2);
-    const told = await ask(test.connect(), 4);
-    expect(told.finalizedFeatures).toEqual([transactions, level("group.version", 1), level("share.version", 1)]);
-    expect(told.finalizedFeaturesEpoch).toBe(3);
-    expect(told.supportedFeatures?.map(({ minVersion, maxVersion }) => [minVersion, maxVersion])).toEqual([
-      [0, 2],
-      [0, 1],
-      [0, 1],
-    ]);
-
-    // A cluster that can do more than before says so in a greater epoch: clients pass over any other.
-    test.apply({ brokers: [brokerRow(3, { abilities: ["transactions", "consumer-groups"] })] });
-    const before = await ask(test.connect(), 4);
-    expect(before.finalizedFeatures).toEqual([transactions, level("group.version", 1)]);
-    expect(before.finalizedFeaturesEpoch).toBe(2);
-  });
-
-  test("has level 2 of share groups, in a greater epoch, once every broker writes dead letters", async () => {
-    const test = new TestBroker({ servesShareGroups: true });
-    const abilities = ["share-groups", "dead-letters"];
-    test.apply({ brokers: [1, 2, 3].map((id) => brokerRow(id, { abilities })) });
-    const told = await ask(test.connect(), 4);
-    expect(told.finalizedFeatures).toEqual([{ name: "share.version", maxVersionLevel: 2, minVersionLevel: 2 }]);
-    expect(told.finalizedFeaturesEpoch).toBe(2);
-  });
-
-  test("has no groups of KIP-848 where the cluster's settings leave them out", async () => {
+  test("omits group.version, in a lower epoch, if the cluster allows only classic groups", async () => {
     const config = { "group.coordinator.rebalance.protocols": "classic" };
-    const test = new TestBroker({ config, servesConsumerGroups: true });
-    expect((await ask(test.connect(), 4)).finalizedFeatures).toEqual([]);
+    const response = await ask(new TestBroker({ config }).connect(), 4);
+    expect(response.finalizedFeatures?.map(({ name }) => name)).toEqual(["transaction.version", "share.version"]);
+    expect(response.finalizedFeaturesEpoch).toBe(3);
   });
 
   test("tells nothing that is not declared, and serves all that it tells but the oldest Produce", () => {

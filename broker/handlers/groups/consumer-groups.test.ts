@@ -29,8 +29,6 @@ class Scene {
   constructor(acls?: readonly AclRow[]) {
     const authorization = { superUsers: [], mode: "Enforce" } as const;
     this.broker = new TestBroker({
-      servesConsumerGroups: true,
-      servesTransactions: true,
       ...(acls === undefined ? {} : { authorization }),
     });
     this.broker.apply({ security: { decoyKey: "d", users: [], acls: acls ?? [] } });

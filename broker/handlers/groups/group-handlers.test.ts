@@ -162,7 +162,7 @@ describe("the coordinator", () => {
     expect(partitionFor("hello", 50)).toBe(99_162_322 % 50);
     const one = await client.request(findCoordinator, 3, { key: "g", keyType: 0, coordinatorKeys: [] });
     expect(one).toMatchObject({ nodeId: 1, port: 9001, errorCode: 0 });
-    const other = await client.request(findCoordinator, 5, { key: "", keyType: 1, coordinatorKeys: ["x"] });
+    const other = await client.request(findCoordinator, 5, { key: "", keyType: 3, coordinatorKeys: ["x"] });
     expect(other.coordinators[0]?.errorCode).toBe(kafkaErrors.INVALID_REQUEST);
   });
 

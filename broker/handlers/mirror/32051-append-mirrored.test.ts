@@ -44,7 +44,7 @@ let alone: Alone;
 
 beforeEach(async () => {
   disk = new MemoryDisk();
-  alone = new Alone(disk, { servesTransactions: true, otherTopics: [{ name: TRANSACTIONS_TOPIC, id: 3 }] });
+  alone = new Alone(disk, { otherTopics: [{ name: TRANSACTIONS_TOPIC, id: 3 }] });
   await alone.start(1);
   setMirror({});
 });

@@ -309,12 +309,11 @@ describe("a batch", () => {
     expect((await send(setUp({ config }).client, unreadable, { acks: 1 })).errorCode).toBe(0);
   });
 
-  test("from a transactional producer is INVALID_TXN_STATE while transactions are unsupported", async () => {
+  test("is rejected if it is a control batch, or transactional without a transactional id", async () => {
     const { client } = setUp();
-    expect((await send(client, batchOf("a"), { transactionalId: "tx" })).errorCode).toBe(48);
     const producer = { id: 1, epoch: 0, baseSequence: 0 };
     const transactional = buildBatch([record("a")], { isTransactional: true, producer });
-    expect((await send(client, transactional)).errorCode).toBe(48);
+    expect((await send(client, transactional)).errorCode).toBe(53);
     const control = buildBatch([record("a")], { isControl: true });
     expect((await send(client, control)).errorCode).toBe(87);
   });

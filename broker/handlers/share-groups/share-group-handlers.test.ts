@@ -21,7 +21,6 @@ const DELETE = 86;
 interface Options {
   readonly config?: Record<string, string>;
   readonly partitions?: number;
-  readonly servesShareGroups?: boolean;
 }
 
 /** Broker 1 coordinates every group, and keeps what share groups do. Topic `t` has two partitions. */
@@ -35,8 +34,8 @@ class Scene {
   /** Requests of these APIs to other brokers get no answer. */
   readonly lost = new Set<number>();
 
-  constructor({ config = {}, partitions = 2, servesShareGroups = true }: Options = {}) {
-    this.broker = new TestBroker({ servesShareGroups, config });
+  constructor({ config = {}, partitions = 2 }: Options = {}) {
+    this.broker = new TestBroker({ config });
     this.broker.ask = this.#ask as AskBroker;
     this.broker.addTopic({ name: "t", id: 1, partitions });
     this.groups = this.broker.addTopic({ name: OFFSETS_TOPIC, id: 2 })[0]!;
@@ -202,11 +201,6 @@ describe("a member of a share group", () => {
     await at.beat(0, { memberId: "a" });
     expect((await at.beat(0, { memberId: "b" })).errorCode).toBe(kafkaErrors.GROUP_MAX_SIZE_REACHED);
     expect((await at.beat(0, { memberId: "a" })).errorCode).toBe(0);
-  });
-
-  test("is refused while a broker of the cluster does not know share groups", async () => {
-    const at = await scene({ servesShareGroups: false });
-    expect((await at.beat(0)).errorCode).toBe(kafkaErrors.UNSUPPORTED_VERSION);
   });
 });
 

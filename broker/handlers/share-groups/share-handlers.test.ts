@@ -103,7 +103,7 @@ class Member {
 /** The group has read topic t before, up to offset 0, unless `isNew`. */
 function setUp({ config = {}, partitions = 1, isNew = false } = {}) {
   const store = new FakeStateStore();
-  const broker = new TestBroker({ servesShareGroups: true, shareStore: store, config });
+  const broker = new TestBroker({ shareStore: store, config });
   const replicas = broker.addTopic({ id: 1, name: "t", partitions });
   for (let partition = 0; partition < partitions && !isNew; partition++) {
     store.put({ group: GROUP, topicId: idOf(1), partition }, { startOffset: 0 });

@@ -33,7 +33,7 @@ class Scene {
 
   constructor({ partitions, limit }: { partitions: number; limit: number }) {
     const store = new FakeStateStore();
-    this.broker = new TestBroker({ servesShareGroups: true, shareStore: store });
+    this.broker = new TestBroker({ shareStore: store });
     this.replicas = this.broker.addTopic({ id: 1, name: "t", partitions });
     this.broker.apply({ groupConfigs: [{ group: "g", config: { "share.delivery.count.limit": String(limit) } }] });
     for (let partition = 0; partition < partitions; partition++) {

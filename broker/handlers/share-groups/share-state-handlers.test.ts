@@ -42,7 +42,7 @@ class Scene {
 
   constructor({ isReady = true, config = {} as Record<string, string>, isClosed = false } = {}) {
     const authorization = { superUsers: [], mode: "Enforce" } as const;
-    this.broker = new TestBroker({ servesShareGroups: true, config, ...(isClosed ? { authorization } : {}) });
+    this.broker = new TestBroker({ config, ...(isClosed ? { authorization } : {}) });
     this.broker.ask = this.#ask as AskBroker;
     this.broker.addTopic({ name: "t", id: 1, partitions: 3 });
     this.log = this.broker.addTopic({ name: SHARES_TOPIC, id: STATE_ID })[0]!;

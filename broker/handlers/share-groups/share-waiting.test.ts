@@ -33,7 +33,7 @@ class Group {
     const random = seededRandom(seed);
     this.#pick = (below) => Math.floor(random.next() * below);
     const store = new FakeStateStore();
-    this.broker = new TestBroker({ servesShareGroups: true, shareStore: store });
+    this.broker = new TestBroker({ shareStore: store });
     this.replicas = this.broker.addTopic({ id: 1, name: "t", partitions: PARTITIONS });
     for (let partition = 0; partition < PARTITIONS; partition++) {
       store.put({ group: "g", topicId: idOf(1), partition }, { startOffset: 0 });

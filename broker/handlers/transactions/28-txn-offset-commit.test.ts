@@ -17,7 +17,7 @@ const [INVALID_STATE, ABORTABLE] = [kafkaErrors.INVALID_TXN_STATE, kafkaErrors.T
 
 /** Broker 1 coordinates every group; the test speaks for the coordinator of transactions. */
 class Scene {
-  readonly broker = new TestBroker({ servesTransactions: true });
+  readonly broker = new TestBroker();
   readonly client: TestClient;
   readonly log: FakeReplica;
   readonly asked: Participation[] = [];

@@ -39,7 +39,7 @@ let delayed: WriteTxnMarkersRequest[];
 beforeEach(async () => {
   disk = new MemoryDisk();
   const otherTopics = [{ name: TRANSACTIONS_TOPIC, id: 3 }];
-  alone = new Alone(disk, { servesTransactions: true, hasGroups: true, otherTopics });
+  alone = new Alone(disk, { hasGroups: true, otherTopics });
   [epoch, sequence, delayCount, delayed] = [0, 0, 0, []];
   await start();
   const init = { transactionalId, transactionTimeoutMs: 600_000 };

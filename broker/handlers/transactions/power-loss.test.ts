@@ -45,7 +45,7 @@ beforeEach(async () => {
     { name: TRANSACTIONS_TOPIC, id: 3 },
     { name: OTHER, id: 4 },
   ];
-  alone = new Alone(disk, { servesTransactions: true, hasGroups: true, otherTopics });
+  alone = new Alone(disk, { hasGroups: true, otherTopics });
   epoch = 0;
   lossChecks = {};
   await start({ lossy: [], nowMs: 0 });

@@ -12,7 +12,7 @@ const OFFSETS = { name: OFFSETS_TOPIC, id: 1, leader: 2 };
 
 /** A producer whose transaction coordinator is broker 1, and whose group coordinator is broker 2. */
 async function start({ name = "librdkafka", version = "2.10.0" } = {}) {
-  const broker = new TestBroker({ servesTransactions: true });
+  const broker = new TestBroker();
   broker.admin = async () => ({ kind: "allocateProducerIds", first: 1000, count: 1000 });
   broker.ask = () => new Promise<never>(() => {});
   broker.addTopic(OFFSETS);

@@ -38,7 +38,7 @@ class Scene {
 
   constructor({ isReady = true, config = {} as Record<string, string>, hasAcls = false } = {}) {
     const authorization = { superUsers: [], mode: "Enforce" } as const;
-    this.broker = new TestBroker({ servesTransactions: true, config, ...(hasAcls ? { authorization } : {}) });
+    this.broker = new TestBroker({ config, ...(hasAcls ? { authorization } : {}) });
     this.broker.admin = async () => ({ kind: "allocateProducerIds", first: FIRST_PRODUCER_ID, count: 1000 });
     this.broker.ask = this.#ask as AskBroker;
     this.broker.addTopic({ name: "t", id: 1, partitions: 3 });
@@ -142,7 +142,7 @@ const pick = ({ producerId, producerEpoch }: Producer): Producer => ({ producerI
 
 describe("the coordinator of a transactional id", () => {
   test("is found by the topic of transactions, which is created for the first", async () => {
-    const broker = new TestBroker({ servesTransactions: true });
+    const broker = new TestBroker();
     const config = {};
     broker.admin = async () => {
       broker.addTopic({ name: TRANSACTIONS_TOPIC, id: STATE_ID, partitions: 50 });
@@ -169,14 +169,10 @@ describe("the coordinator of a transactional id", () => {
     ]);
   });
 
-  test("is not available while the topic cannot be created, and unknown without transactions", async () => {
-    const codeFrom = async (servesTransactions: boolean) => {
-      const client = new TestBroker({ servesTransactions }).connect();
-      const found = await client.request(findCoordinator, 5, { key: "", keyType: 1, coordinatorKeys: ["x"] });
-      return found.coordinators[0]?.errorCode;
-    };
-    expect(await codeFrom(true)).toBe(kafkaErrors.COORDINATOR_NOT_AVAILABLE);
-    expect(await codeFrom(false)).toBe(kafkaErrors.INVALID_REQUEST);
+  test("is not available while the topic cannot be created", async () => {
+    const client = new TestBroker().connect();
+    const found = await client.request(findCoordinator, 5, { key: "", keyType: 1, coordinatorKeys: ["x"] });
+    expect(found.coordinators[0]?.errorCode).toBe(kafkaErrors.COORDINATOR_NOT_AVAILABLE);
   });
 
   test("answers nothing before it has read its ids, nor for ids of others", async () => {

@@ -28,7 +28,7 @@ let asked: Participation[];
 let coordinator: TakePart;
 
 beforeEach(async () => {
-  alone = new Alone(new MemoryDisk(), { partitions: 2, servesTransactions: true });
+  alone = new Alone(new MemoryDisk(), { partitions: 2 });
   await alone.start(1);
   client = alone.client;
   asked = [];
@@ -330,7 +330,6 @@ describe("the end of a transaction", () => {
 
   test.each(["ALTER", "CLUSTER_ACTION"] as const)("takes the right %s on the cluster", async (operation) => {
     const broker = new TestBroker({
-      servesTransactions: true,
       authorization: { superUsers: ["User:admin"], mode: "Enforce" },
     });
     const [replica] = broker.addTopic({ name: "t", id: 1 });

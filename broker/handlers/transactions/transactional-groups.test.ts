@@ -19,7 +19,7 @@ let leaderEpoch: number;
 let questions: number;
 
 beforeEach(async () => {
-  alone = new Alone(new MemoryDisk(), { servesTransactions: true, hasGroups: true });
+  alone = new Alone(new MemoryDisk(), { hasGroups: true });
   [leaderEpoch, questions] = [0, 0];
   await start();
 });

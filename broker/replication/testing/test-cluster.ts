@@ -2,6 +2,7 @@ import { FakeClock, settle } from "#base/testing/fake-clock.ts";
 import { type BrokerEpoch, type BrokerId, type LeaderEpoch, type PartitionIndex, topicId } from "#base/ids.ts";
 import { type Logger, silent } from "#base/logging.ts";
 import type { IsrProposal, ToController } from "#contract/control.ts";
+import { ABILITIES } from "#contract/abilities.ts";
 import { FEATURES } from "#contract/features.ts";
 import type { BrokerRow, DeletionRow, MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
@@ -95,6 +96,7 @@ export class TestCluster {
       rack: null,
       isFenced: false,
       isShuttingDown: false,
+      abilities: ABILITIES,
     };
     const manager = this.#manager(id);
     await manager.recover();

@@ -11,7 +11,7 @@ import { Fetches } from "./fetches.ts";
 const NOW = { acks: 1, nowMs: 1 } as const;
 
 test("readers get the records of committed transactions, and none of aborted transactions", async () => {
-  const alone = new Alone(new MemoryDisk(), { servesTransactions: true });
+  const alone = new Alone(new MemoryDisk());
   await alone.start(1);
   const replica = alone.broker.context.replicas.get(idOf(1), 0)!;
   const begin = (value: string, id: number): void => {
