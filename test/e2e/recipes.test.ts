@@ -95,5 +95,7 @@ test("a large record is accepted only after the limit is raised", async () => {
 });
 
 test("a load test prints latency percentiles", async () => {
-  expect(await shell(recipe("Run a load test").replace("2m", "1s"))).toMatch(/p99/i);
+  const guide = readFileSync(path.join(root, "docs/how-to/sizing.md"), "utf8");
+  const command = recipe("Run a load test", guide).replace("12000", "500").replace("2m", "1s");
+  expect(await shell(command)).toMatch(/p99/i);
 });
