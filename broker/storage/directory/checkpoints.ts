@@ -149,9 +149,6 @@ export class Checkpoints implements WalCheckpoint {
       const checkpoints = encodeCheckpoints(head, this.#known);
       const outdated = this.#encodeOutdated();
       const checksums = encodeChecksums({ ...head, ...this.#summary() });
-      // Version 0.1.0 does not read `unreported`, so it must not start while a log may lack its end (docs/adr/0090).
-      const hasMembers = directory.wal?.files.some(({ members }) => members.length > 0) === true;
-      if (hasMembers) await this.meta.setGuard(true);
       await swapFile(disk, CHECKPOINTS_NAME, checkpoints);
       for (const [name, content] of outdated)
         await (content === null ? disk.remove(name) : swapFile(disk, name, content));
@@ -159,8 +156,7 @@ export class Checkpoints implements WalCheckpoint {
       await swapFile(disk, CHECKSUMS_NAME, checksums);
       await disk.syncFolder("");
       if (!this.#hasCanary) await this.#writeCanary();
-      const isGuardObsolete = directory.wal === undefined && directory.state.unreported.length === 0;
-      if (isGuardObsolete && this.meta.mayHaveGuard) await this.#removeGuard();
+      if (this.meta.hasGuard) await this.#removeGuard();
       this.savedGeneration = head.generation;
       this.#isSaved = true;
       for (const [folder, first] of this.#unsavedIds) if (first <= head.generation) this.#unsavedIds.delete(folder);
@@ -172,7 +168,7 @@ export class Checkpoints implements WalCheckpoint {
 
   /** On a full disk, the next save tries again. */
   async #removeGuard(): Promise<void> {
-    if (!(await unlessFull(this.meta.setGuard(false)))) this.#isChanged = true;
+    if (!(await unlessFull(this.meta.save()))) this.#isChanged = true;
   }
 
   /** Kafka's files that have to be written, or removed (null). */

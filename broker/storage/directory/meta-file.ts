@@ -3,40 +3,30 @@ import { type Disk, replaceFile } from "#ports/disk.ts";
 import type { Owner } from "./directory-record.ts";
 import { encodeMetaProperties, META_NAME } from "./meta-properties.ts";
 
-/** Writes `meta.properties`, one write at a time. See `encodeMetaProperties` for the guard. */
+/** Writes `meta.properties`, one write at a time. */
 export class MetaFile {
   readonly #disk: Disk;
   readonly #owner: () => Owner;
   readonly #saves = new CoalescedTask(() => this.#write());
-  #needsGuard: boolean;
-  /** Null while a write that changes it is running, or if that write has failed. */
-  #hasGuard: boolean | null;
+  #hasGuard: boolean;
 
   constructor(disk: Disk, { owner, hasGuard }: { owner: () => Owner; hasGuard: boolean }) {
     this.#disk = disk;
     this.#owner = owner;
-    this.#needsGuard = hasGuard;
     this.#hasGuard = hasGuard;
   }
 
-  get mayHaveGuard(): boolean {
-    return this.#hasGuard !== false;
+  /** See `hasGuard` in meta-properties.ts. The next save removes the guard. */
+  get hasGuard(): boolean {
+    return this.#hasGuard;
   }
 
   save(): Promise<void> {
     return this.#saves.run();
   }
 
-  /** Writes the file only if that changes it. */
-  async setGuard(needsGuard: boolean): Promise<void> {
-    this.#needsGuard = needsGuard;
-    if (this.#hasGuard !== needsGuard) await this.save();
-  }
-
   async #write(): Promise<void> {
-    const isGuarded = this.#needsGuard;
-    if (this.#hasGuard !== isGuarded) this.#hasGuard = null;
-    await replaceFile(this.#disk, META_NAME, encodeMetaProperties(this.#owner(), { isGuarded }));
-    this.#hasGuard = isGuarded;
+    await replaceFile(this.#disk, META_NAME, encodeMetaProperties(this.#owner()));
+    this.#hasGuard = false;
   }
 }

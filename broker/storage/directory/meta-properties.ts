@@ -18,19 +18,10 @@ const linesOf = ({ clusterId, brokerId, storageId }: Owner): string =>
 
 const checksumOf = (owner: Owner): string => String(crc32c(Buffer.from(linesOf(owner))));
 
-const GUARD_COMMENT =
-  "# Version 0.1.0 must not use this directory, because it cannot replay the write-ahead log.\n" +
-  "# Do not edit or restore this file. Start version 0.7.0 or later, wait until it is ready, and stop it cleanly.\n";
+export const encodeMetaProperties = (owner: Owner): Uint8Array =>
+  Buffer.from(`${linesOf(owner)}${CHECKSUM_KEY}=${checksumOf(owner)}\n`);
 
-/**
- * @param isGuarded  ends the line of `node.id` with CRLF. Version 0.1.0 then refuses to start, whereas later versions
- *   read the same owner.
- */
-export function encodeMetaProperties(owner: Owner, { isGuarded }: { isGuarded: boolean }): Uint8Array {
-  const text = `${linesOf(owner)}${CHECKSUM_KEY}=${checksumOf(owner)}\n`;
-  return Buffer.from(isGuarded ? GUARD_COMMENT + text.replace(/^node\.id=\d+/m, "$&\r") : text);
-}
-
+/** While it has a write-ahead log, version 0.7.0 adds a guard: a comment, and CRLF at the end of one line. */
 export const hasGuard = (content: Uint8Array | undefined): boolean =>
   content !== undefined && textOf(content).includes("\r");
 

@@ -41,7 +41,7 @@ export interface Judgement {
   /** Null if no file names the owner. */
   readonly owner: Owner | null;
   readonly meta: MetaProperties["kind"];
-  /** See `encodeMetaProperties`. */
+  /** See `hasGuard` in meta-properties.ts. */
   readonly hasGuard: boolean;
   /** The newest stored state; null if there is none. It is outdated if `hasOlderVersionRun`. */
   readonly state: DirectoryState | null;
