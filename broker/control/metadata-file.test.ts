@@ -98,11 +98,22 @@ test("a journal whose snapshot is damaged is not used, and one that was removed 
   expect(await nextProcess()).toEqual(image.asUpdate());
 });
 
-test("an earlier release finds the image after a clean stop, and what it stores then counts", async () => {
-  const { disk, image, file, nextProcess } = await brokerWith(600);
+test("an image that has grown large is stored only in the journal, also after a clean stop", async () => {
+  const { disk, file, tell } = await brokerWith(10);
+  await tell(updateOf("snapshot", { sequence: 1, count: 600 }));
   await file.close();
-  const stored: unknown = JSON.parse(new TextDecoder().decode(disk.contentOf("metadata.json")!));
-  expect(stored).toMatchObject({ version: image.version, rows: image.snapshot() });
+  expect(await disk.list("")).toEqual([JOURNAL]);
+});
+
+test("a running broker removes a damaged metadata.json beside its journal", async () => {
+  const { disk, image, file, nextProcess } = await brokerWith(600);
+  await replaceFile(disk, "metadata.json", Buffer.from("damaged"));
+  expect(await file.repair()).toMatchObject([{ file: "metadata.json" }]);
+  expect([await file.repair(), await nextProcess()]).toEqual([[], image.asUpdate()]);
+});
+
+test("a metadata.json that is newer than the journal takes precedence", async () => {
+  const { disk, nextProcess } = await brokerWith(600);
   const { version, rows } = updateOf("snapshot", { sequence: 5, count: 700 });
   await replaceFile(disk, "metadata.json", Buffer.from(JSON.stringify({ version, rows })));
   expect(await nextProcess()).toEqual({ kind: "snapshot", version, rows, writer: undefined });

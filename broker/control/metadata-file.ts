@@ -35,7 +35,7 @@ export async function checkMetadataFiles(disk: Disk): Promise<FileProblem[]> {
 /**
  * Keeps the newest metadata that this broker received on its own disk. With it, the controller notices when its own
  * store was lost or set back, and the broker's next process needs only what has changed. A small image is in
- * `metadata.json`. A large one is in a journal, and in `metadata.json` too after a clean stop, for earlier releases.
+ * `metadata.json`. A large one is in a journal.
  */
 export class MetadataFile {
   readonly #disk: Disk;
@@ -122,23 +122,23 @@ export class MetadataFile {
     if (fits && (await this.#journal.append(updates))) return;
     // The image has every update, also those that came just now.
     this.#unsaved.length = 0;
-    const whole = this.#image.asUpdate();
+    await this.#writeWhole(this.#image.asUpdate());
+  }
+
+  /** Removes the other file, which would keep outdated rows, such as the verifiers of deleted users. */
+  async #writeWhole(whole: ImageUpdate): Promise<void> {
     const isLarge = rowCountOf(whole.rows) > SMALL_ROWS_MAX;
-    await (isLarge ? this.#journal.begin(whole) : this.#writeJson(whole));
-    if (this.#hasJournal && !isLarge) await this.#journal.remove();
+    if (isLarge) {
+      await this.#journal.begin(whole);
+      await this.#disk.remove(JSON_FILE);
+    } else {
+      await replaceFile(this.#disk, JSON_FILE, encodeMetadataJson(whole));
+      if (this.#hasJournal) await this.#journal.remove();
+    }
     this.#hasJournal = isLarge;
   }
 
-  async #writeWhole(whole: ImageUpdate): Promise<void> {
-    await this.#writeJson(whole);
-    if (this.#hasJournal) await this.#journal.begin(whole);
-  }
-
-  #writeJson(whole: ImageUpdate): Promise<void> {
-    return replaceFile(this.#disk, JSON_FILE, encodeMetadataJson(whole));
-  }
-
-  /** An earlier release may have run since the journal was written. Reads only the beginning of the file. */
+  /** A crash or an earlier release may have left both files. Reads only the beginning of `metadata.json`. */
   async #mayJsonBeNewer(version: MetadataVersion): Promise<boolean> {
     const head = Buffer.alloc(JSON_HEAD_BYTES);
     try {
