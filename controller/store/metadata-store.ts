@@ -60,7 +60,7 @@ export interface MetadataStore {
   newest(): Promise<Written>;
   /** @throws TidemarkError DISK_FAILED when nothing can be known of the disk any more: the process must end. */
   commit(write: StoreWrite): Promise<CommitOutcome>;
-  /** The process is about to end, and its successor may be of an earlier release. Never rejects. */
+  /** Prepares the store for the next controller, because this process is about to exit. Never rejects. */
   handOn?(): Promise<void>;
   close(): Promise<void>;
 }

@@ -1,11 +1,12 @@
-import { describe, expect, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import { settle } from "#base/testing/fake-clock.ts";
-import type { OtherOperator } from "./operator-pods.ts";
 import { decodeRoot } from "./shard-codec.ts";
 import { SHARD_LIMITS } from "./shard-limits.ts";
 import { brokerLost, comparable, topicCreated } from "./testing/commits.ts";
 import { FakeApi } from "./testing/fake-shard-objects.ts";
 import { codeOf, stateIn, tookOver, Writer } from "./testing/store-writer.ts";
+
+const hasJournal = (api: FakeApi): boolean => "journal" in decodeRoot(api.objects.get("demo-root")!);
 
 /** A store with a journal that has pages. */
 async function large(options: Parameters<typeof tookOver>[2] = {}, partitions = 1500) {
@@ -13,9 +14,8 @@ async function large(options: Parameters<typeof tookOver>[2] = {}, partitions = 
   const writer = await tookOver(api, "w", options);
   await writer.commit(topicCreated(1, partitions));
   await writer.commit(brokerLost(writer.state));
-  const format = (): number => decodeRoot(api.objects.get("demo-root")!).format;
   const isWhole = async () => comparable(await stateIn(api)).join() === comparable(writer.state).join();
-  return { api, writer, format, isWhole };
+  return { api, writer, isWhole };
 }
 
 test("a changed row among ten thousand costs a few kilobytes, and a takeover writes the root alone", async () => {
@@ -84,45 +84,20 @@ test.each(["demo-page0", "demo-page1"])("%s, changed or gone, is said, and a per
   expect(comparable(await stateIn(api))).toEqual(comparable(state));
 });
 
-describe("for operators of earlier releases", () => {
-  const old: OtherOperator = { reason: "pod x is older", isSeen: true };
-  /** The chart of the first release has no right to read the operator's own pods. */
-  const unseen: OtherOperator = { reason: "pods is forbidden", isSeen: false };
+test.each([
+  { says: "few shards leaves no journal", shardRowsMax: 1000, isLeft: false },
+  { says: "many shards leaves its journal", shardRowsMax: 50, isLeft: true },
+])("a controller that stops with $says", async ({ shardRowsMax, isLeft }) => {
+  const { api, writer, isWhole } = await large({ limits: { ...SHARD_LIMITS, shardRowsMax } });
+  await writer.store.handOn();
+  expect([hasJournal(api), await isWhole()]).toEqual([isLeft, true]);
+});
 
-  test("the journal begins when the last of their pods is gone, and is emptied when one comes", async () => {
-    let other: OtherOperator | null = old;
-    const { writer, format, isWhole } = await large({ whoIsOlder: async () => other });
-    const formats = [format()];
-    for (other of [{ ...old, isSeen: false }, null, { ...old, isSeen: false }]) {
-      await writer.clock.advance(5000);
-      await writer.commit(brokerLost(writer.state).slice(0, 1));
-      formats.push(format());
-    }
-    other = old;
-    await writer.clock.advance(5000);
-    expect([...formats, format(), await isWhole()]).toEqual([1, 1, 6, 6, 1, true]);
-  });
-
-  test.each([
-    { says: "few shards leaves no journal", shardRowsMax: 1000, comes: null, left: 1 },
-    { says: "many shards leaves its journal", shardRowsMax: 50, comes: null, left: 6 },
-    { says: "many shards leaves none when one of their pods has come", shardRowsMax: 50, comes: old, left: 1 },
-    { says: "many shards leaves none when it may not see pods any more", shardRowsMax: 50, comes: unseen, left: 1 },
-  ])("a controller that stops with $says", async ({ shardRowsMax, comes, left }) => {
-    let other: OtherOperator | null = null;
-    const limits = { ...SHARD_LIMITS, shardRowsMax };
-    const { writer, format, isWhole } = await large({ limits, whoIsOlder: async () => other });
-    other = comes;
-    await writer.store.handOn();
-    expect([format(), await isWhole()]).toEqual([left, true]);
-  });
-
-  test("a controller that stops during the commit that begins a journal leaves none", async () => {
-    const api = new FakeApi();
-    const writer = await tookOver(api, "w");
-    await writer.commit(topicCreated(1, 1500));
-    await Promise.all([writer.commit(brokerLost(writer.state)), writer.store.handOn()]);
-    expect(decodeRoot(api.objects.get("demo-root")!).format).toBe(1);
-    expect(comparable(await stateIn(api))).toEqual(comparable(writer.state));
-  });
+test("a controller that stops during the commit that begins a journal leaves none", async () => {
+  const api = new FakeApi();
+  const writer = await tookOver(api, "w");
+  await writer.commit(topicCreated(1, 1500));
+  await Promise.all([writer.commit(brokerLost(writer.state)), writer.store.handOn()]);
+  expect(hasJournal(api)).toBe(false);
+  expect(comparable(await stateIn(api))).toEqual(comparable(writer.state));
 });

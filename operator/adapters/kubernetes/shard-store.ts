@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { type Clock, every, type Timer } from "#base/clock.ts";
+import type { Clock } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import { isSameVersion } from "#contract/rows.ts";
@@ -30,8 +30,6 @@ const WRITES_MAX = 8;
 const SETTINGS_BYTES_MAX = 400_000;
 /** A commit with a larger entry, such as thousands of ACLs, is written to the shards, which share the rows out. */
 const ENTRY_BYTES_MAX = 400_000;
-/** How often the store looks for operators of another version, unless its metadata is small. */
-const LOOK_MS = 5000;
 /** A checkpoint that was refused goes on after this. */
 const REFUSED_MS = 30_000;
 /** Emptying the journal of so many shards delays the next controller by a second at most. */
@@ -74,9 +72,6 @@ export class ShardStore implements MetadataStore {
   /** This store has taken over, and knows of no successor. */
   #isInCharge = false;
   #isClosed = false;
-  /** False when the last look has found an operator of another version. */
-  #areAllAlike = true;
-  #looks: Timer | null = null;
   #checkpointing: Promise<void> | null = null;
   #checkpointNotBeforeMs = 0;
   /** What has gone wrong between two commits. The controller's next call throws it. */
@@ -135,25 +130,22 @@ export class ShardStore implements MetadataStore {
       if (outcome !== "done") return outcome;
       if (this.#isClosed) return "committed";
       this.#goOnWithCheckpoint();
-      if (this.#options.whoIsOlder !== undefined) this.#looks ??= every(this.#ports.clock, LOOK_MS, this.#look);
       return "committed";
     });
   }
 
-  /** Empties the journal where that is quick, or where the next controller may be of another version. */
+  /** Empties the journal if that is quick, so that the next controller has none to replay. */
   async handOn(): Promise<void> {
-    if (!this.#mayHaveJournal) return;
+    if (!this.#isInCharge || !this.#usesJournal) return;
     // A commit that is under way may begin the journal.
     await this.#turn.pass(async () => {});
     if (!this.#layout.hasJournal) return;
     const isQuick = rowCountOf(this.#layout.newest.state) <= QUICK_SHARDS_MAX * this.#options.limits.shardRowsMax;
-    // Pods that cannot be seen count as others: a rollback of the chart may take the right to read them away first.
-    if (isQuick || ((await this.#options.whoIsOlder?.()) ?? null) !== null) await this.#emptyJournal();
+    if (isQuick) await this.#emptyJournal();
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#looks?.cancel();
     // In its turn: a commit that is under way must not take the page that the checkpoint is writing.
     void this.#turn.pass(() => this.#dropCheckpoint());
   }
@@ -166,10 +158,6 @@ export class ShardStore implements MetadataStore {
   get #writer(): ShardWriter {
     assert(this.#loaded !== null, "the store is loaded before it is written");
     return this.#loaded.writer;
-  }
-
-  get #mayHaveJournal(): boolean {
-    return this.#isInCharge && (this.#layout.hasJournal || !this.#layout.isSmall);
   }
 
   readonly #nextAttempt = (): number => ++this.#attempts;
@@ -188,7 +176,7 @@ export class ShardStore implements MetadataStore {
     // What brokers kept is stored whatever it is: without it nothing could be decided.
     const refused = this.#isInCharge ? await this.#objectionTo(write, next) : null;
     if (refused !== null) return { refused };
-    const plan = (await this.#usesJournal()) ? this.#planEntries(write, next) : null;
+    const plan = this.#usesJournal ? this.#planEntries(write, next) : null;
     return plan === null ? this.#writeShards(next) : this.#begin(next, plan);
   }
 
@@ -207,10 +195,8 @@ export class ShardStore implements MetadataStore {
   }
 
   /** A takeover goes on as it finds the store, and so has no shard to write. */
-  async #usesJournal(): Promise<boolean> {
-    if (this.#layout.hasJournal) return true;
-    if (!this.#isInCharge || this.#layout.isSmall || !this.#areAllAlike) return false;
-    return this.#askAboutOperators();
+  get #usesJournal(): boolean {
+    return this.#layout.hasJournal || (this.#isInCharge && !this.#layout.isSmall);
   }
 
   #planEntries(write: StoreWrite, next: Revision): Plan | null {
@@ -274,23 +260,6 @@ export class ShardStore implements MetadataStore {
     this.#loaded?.layout.dropCheckpoint();
     await this.#checkpointing;
     this.#checkpointing = null;
-  }
-
-  /** Earlier releases do not read a journal, and `helm rollback` starts their pods before it stops this one. */
-  readonly #look = (): void => {
-    if (!this.#mayHaveJournal) return;
-    void this.#askAboutOperators().then((areAlike) => (areAlike ? null : this.#emptyJournal()));
-  };
-
-  /** Whether there may be a journal. While the operator's pods cannot be seen, the store stays as it is. */
-  async #askAboutOperators(): Promise<boolean> {
-    const other = (await this.#options.whoIsOlder?.()) ?? null;
-    const areAlike = other === null || (!other.isSeen && this.#layout.hasJournal);
-    if (this.#areAllAlike && !areAlike) {
-      this.#ports.logger.warn("writing metadata without a journal, which is slower", { reason: other.reason });
-    }
-    this.#areAllAlike = areAlike;
-    return areAlike;
   }
 
   /** The version stays the same. A commit whose outcome is unknown is left to the controller, which repeats it. */

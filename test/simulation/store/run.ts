@@ -21,8 +21,8 @@ import { anyChanges } from "./workload.ts";
 const FAULTY_US = 15_000_000;
 /** Late writes arrive, and paused processes wake up, within this time. */
 const AFTERMATH_US = 3_500_000;
-/** More than the store takes to notice an operator of another version. */
-const ROLLBACK_US = 6_000_000;
+/** The last controller, which meets no fault, must commit within this time. */
+const CALM_US = 12_000_000;
 
 const limitsOf = (random: SeededRandom): ShardLimits => ({
   shardRowsMax: random.between(3, 12),
@@ -95,11 +95,9 @@ export class StoreRun {
     this.#isCalm = true;
     this.#pass(AFTERMATH_US);
     const { commits } = this.counts;
-    this.#hasOlderPod = true;
     const writer = this.#start();
-    this.#pass(ROLLBACK_US * 2);
+    this.#pass(CALM_US);
     if (this.#root.writer !== writer || this.counts.commits === commits) this.oracle.fail("S4", "nothing is committed");
-    if (this.#root.index !== null) this.oracle.fail("S4", "there is a journal beside an operator of another version");
   }
 
   #pass(forUs: number): void {
