@@ -164,7 +164,6 @@ compat-listeners: setup ## Check that no released operator creates load balancer
 compat-roll: setup ## Test a rolling upgrade and rollback while clients write (FROM=COMMIT selects the release)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/compat/roll.ts --from $(FROM)
 	@$(NODE) test/compat/schemas.ts
-	@$(NODE) test/compat/mirroring.ts
 	@$(NODE) test/compat/demotion.ts
 	@$(NODE) test/operations/rollback.ts
 	@$(NODE) test/simulation/store/main.ts --seeds 20 --quiet --from $(FROM)

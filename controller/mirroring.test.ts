@@ -8,7 +8,6 @@ import type { ConfigChange } from "#contract/admin-calls.ts";
 import type { MirrorOutcome, MirrorRequest, SourceTopic, Tenancy } from "#contract/mirror.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { snapshotRows, topicByName } from "./machine/state.ts";
-import { formatOfState, WITH_MIRRORING } from "./machine/stored-format.ts";
 import { FakeBroker, TestCluster } from "./testing/cluster.ts";
 
 const { INVALID_CONFIG, INVALID_REQUEST, LEADER_NOT_AVAILABLE, POLICY_VIOLATION, TOPIC_ALREADY_EXISTS } = kafkaErrors;
@@ -256,15 +255,15 @@ describe("older versions", () => {
     expect(await cluster.mirror()).toBe(kafkaErrors.UNSUPPORTED_VERSION);
   });
 
-  test("older brokers and controllers are kept out only while a topic is mirrored", async () => {
+  test("older brokers are kept out only while a topic is mirrored", async () => {
     const cluster = await started();
     const joins = async (): Promise<boolean> =>
       (await cluster.join(new FakeBroker(3, { abilities: OLD, incarnation: "3b" as Incarnation }))).isRegistered;
     await cluster.mirror();
-    expect([await joins(), formatOfState(cluster.metadata.state)]).toEqual([false, WITH_MIRRORING]);
+    expect(await joins()).toBe(false);
     await cluster.advance("closing");
     await cluster.promote();
-    expect([await joins(), formatOfState(cluster.metadata.state)]).toEqual([true, 1]);
+    expect(await joins()).toBe(true);
   });
 });
 

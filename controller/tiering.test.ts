@@ -8,7 +8,6 @@ import type { Registration } from "#contract/control.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { BrokerStore, TopicTiering } from "#contract/tiering.ts";
 import { snapshotRows, topicByName } from "./machine/state.ts";
-import { formatOfState, WITH_TIERING } from "./machine/stored-format.ts";
 import { FakeBroker, TestCluster } from "./testing/cluster.ts";
 
 const LOCATION = "s3://bucket/prefix";
@@ -109,14 +108,13 @@ const rejected = (text: string): unknown => ({
 });
 
 describe("enabling", () => {
-  test("a new topic is tiered at the brokers' location, in a format that earlier controllers reject", async () => {
+  test("a new topic is tiered at the brokers' location", async () => {
     const site = await Site.of();
     await site.createTopic("plain", [[1]]);
-    expect([site.topic("plain").tiering, formatOfState(site.metadata.state)]).toEqual([undefined, 1]);
+    expect(site.topic("plain").tiering).toBeUndefined();
     await site.createTopic("t", [[1, 2]], { ...TIERED, "cleanup.policy": "compact" });
     expect(site.tiering()).toMatchObject({ isEnabled: true, epoch: 0, location: LOCATION, inherits: [], purges: [] });
     expect(site.tiering().generation).toMatch(/^[0-9a-f]{16,64}$/);
-    expect(formatOfState(site.metadata.state)).toBe(WITH_TIERING);
   });
 
   test.each([
@@ -230,7 +228,6 @@ describe("disabling and deleting", () => {
     const { generation } = site.tiering();
     await site.alter("t", OFF);
     expect(site.tiering()).toMatchObject({ isEnabled: false, epoch: 1, purges: [generation] });
-    expect(formatOfState(site.metadata.state)).toBe(1);
     await site.alter("t", TIERED);
     expect(site.tiering()).toMatchObject({ isEnabled: true, epoch: 1, inherits: [], purges: [generation] });
     expect(site.tiering().generation).not.toBe(generation);

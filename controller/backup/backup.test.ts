@@ -7,7 +7,6 @@ import { apply } from "../machine/apply.ts";
 import { backupAtTakeover, raisedProducerIdBound } from "../machine/backup/backup-row.ts";
 import { recoveredChanges } from "../machine/recovered-metadata.ts";
 import { EMPTY_STORED_STATE, FIRST_VERSION, snapshotRows, stateOf } from "../machine/state.ts";
-import { formatOfState, WITH_BACKUP } from "../machine/stored-format.ts";
 import { withTieringEnabled } from "../machine/tiering/generations.ts";
 import { BACKED_UP, BackupCluster, backedUpTopic, having, LOCATION, POINT } from "../testing/backup-cluster.ts";
 
@@ -30,14 +29,13 @@ test.each(["a restore point", "a timeout"])("the deletion of a topic waits for %
 });
 
 describe("enabling", () => {
-  test("brokers receive the row, which is stored in a format that earlier controllers reject", async () => {
+  test("brokers receive the row", async () => {
     const cluster = await backedUp();
     const row = { isEnabled: true, name: "shop", location: LOCATION, ancestors: [], ...BACKED_UP.settings };
     expect(cluster.broker(1).received).toContainEqual(
       expect.objectContaining({ type: "delta", rows: expect.objectContaining({ backup: cluster.state.backup }) }),
     );
     expect(cluster.broker(2).registered?.snapshot.backup).toMatchObject(row);
-    expect(formatOfState(cluster.state)).toBe(WITH_BACKUP);
     expect(statusOf(cluster)).toMatchObject({ waiting: null, conflict: null, progress: null });
   });
 
@@ -72,14 +70,13 @@ describe("enabling", () => {
     }
   });
 
-  test("brokers without the store are rejected until backup is turned off, which allows a rollback", async () => {
+  test("brokers without the store are rejected until backup is turned off", async () => {
     const cluster = await backedUp();
     expect(await cluster.rejectionOf(3, {})).toContain("turn backup off first");
     expect(await cluster.rejectionOf(3, having({ store: "s3://other" }))).toContain(LOCATION);
     await cluster.configure(OFF);
     expect(await cluster.rejectionOf(3, {})).toBeNull();
     expect(cluster.state.backup?.isEnabled).toBe(false);
-    expect(formatOfState(cluster.state)).toBe(1);
   });
 
   test("the bound of producer ids rises before the ids reach it", async () => {

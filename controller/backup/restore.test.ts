@@ -9,7 +9,6 @@ import { restorePinName } from "#contract/restore.ts";
 import { apply } from "../machine/apply.ts";
 import { recoveredChanges } from "../machine/recovered-metadata.ts";
 import { FIRST_VERSION, snapshotRows } from "../machine/state.ts";
-import { formatOfState, WITH_BACKUP } from "../machine/stored-format.ts";
 import {
   BACKED_UP,
   BackupCluster,
@@ -73,7 +72,6 @@ describe("a pending restore", () => {
     const cluster = await pending();
     await cluster.takeOver({ ...RESTORED, restore: null });
     expect(statusOf(cluster)).toMatchObject({ phase: "Pending", failure: { reason: "RestoreNotRequested" } });
-    expect(formatOfState(cluster.state)).toBe(WITH_BACKUP);
   });
 
   test("never starts in a cluster that existed before", async () => {
@@ -352,17 +350,15 @@ describe("copying history", () => {
   });
 });
 
-test("retention resumes for one topic or for all, and then a rollback is possible", async () => {
+test("retention resumes for one topic or for all", async () => {
   const topics = [backedUpTopic("t"), backedUpTopic("u")];
   const cluster = await imported(offerOf({ topics }, { topicsWithHistory: [], unpinnedUntilMs: 9 }));
   await cluster.load();
   const resume = (topic: string | null) => cluster.admin({ kind: "resumeRetention", topic });
   expect(await resume("none")).toMatchObject({ errorCode: kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION });
   expect(await resume("u")).toMatchObject({ errorCode: 0, topics: ["u"] });
-  expect(formatOfState(cluster.state)).toBe(WITH_BACKUP);
   expect(await resume(null)).toMatchObject({ topics: ["t"] });
   expect(statusOf(cluster)?.pausedTopicCount).toBe(0);
-  expect(formatOfState(cluster.state)).toBe(1);
   const causes = new Set(cluster.broker(1).events.map(({ cause }) => cause));
   expect([...causes].slice(-4)).toEqual([
     "restore-started",

@@ -6,7 +6,6 @@ import { apply, rowsOf } from "./apply.ts";
 import { decide } from "./decide.ts";
 import { recoveredChanges } from "./recovered-metadata.ts";
 import { EMPTY_STORED_STATE, FIRST_VERSION, snapshotRows, type State, stateOf, storedOf } from "./state.ts";
-import { formatOfState } from "./stored-format.ts";
 
 const SESSION = "consumer.session.timeout.ms";
 const LEVEL = "share.isolation.level";
@@ -59,7 +58,7 @@ describe("settings of a group", () => {
   test("that nobody had can be taken away, which leaves the store as it was", () => {
     const machine = new Machine();
     expect(machine.alter("g", [drop(SESSION), drop("of.a.later.version")])).toBe(0);
-    expect([machine.told, formatOfState(machine.state)]).toEqual([[], 1]);
+    expect([machine.told, machine.rows]).toEqual([[], []]);
   });
 
   test("outlive restarts, and a recovery takes them as brokers kept them", () => {

@@ -68,7 +68,7 @@ test("what has changed since any version gives a broker the same image as a snap
   const random = new SeededRandom(1, "feed");
   const states: State[] = [];
   for (let commit = 0; commit < 300; commit++) {
-    world.commit(anyChanges(random, world.state, { hasUsers: true }));
+    world.commit(anyChanges(random, world.state));
     states.push(world.state);
     const earlier = random.pick(states.slice(random.pick([-3, -30])));
     const image = imageOf(earlier);

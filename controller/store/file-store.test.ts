@@ -5,7 +5,7 @@ import { describe, expect, test } from "@jest/globals";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { NodeDisk } from "#adapters/node-disk.ts";
 import { isTidemarkError } from "#base/errors.ts";
-import { controllerEpoch, topicId } from "#base/ids.ts";
+import { controllerEpoch } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
@@ -297,70 +297,22 @@ describe("damaged files", () => {
 });
 
 describe("the format of what is stored", () => {
-  const user = { name: "alice", verifiers: {} };
-  const withUser: Change = { kind: "security", rows: { decoyKey: "d", users: [user], acls: [] } };
   const formatsIn = (disk: MemoryDisk, file: string): string[] =>
     Buffer.from(disk.contentOf(file) ?? [])
       .toString("latin1")
       .match(/"format":\d+/g) ?? [];
 
-  test("is the first release's until there is a user, and then one that it refuses", async () => {
+  test("is 9, the highest that version 0.7.0 reads", async () => {
     const disk = new MemoryDisk();
     const store = new FileStore({ disk, clock: nodeClock, logger: silent }, { journalBytesMin: 0 });
     await store.load();
     await commit(store, 1);
-    await store.commit({ expected: version(1), version: version(2), writer: "w", changes: [withUser] });
-    const { state } = await loadedFrom(disk);
-    expect(state.security?.users).toEqual([user]);
-    expect([formatsIn(disk, "snapshot"), formatsIn(disk, "journal")]).toEqual([['"format":1'], ['"format":2']]);
-    for (let sequence = 3; sequence < 20; sequence++) await commit(store, sequence);
-    await store.close();
-    expect(formatsIn(disk, "snapshot")).toEqual(['"format":2']);
-  });
-
-  test("is a later one with quotas, which a release that knows only users refuses", async () => {
-    const disk = new MemoryDisk();
-    const store = new FileStore({ disk, clock: nodeClock, logger: silent }, { journalBytesMin: 0 });
-    await store.load();
-    const row = { entity: { user: null }, values: { producer_byte_rate: 5 } };
-    const changes: Change[] = [{ kind: "quotas", rows: [row] }];
-    await store.commit({ expected: FIRST, version: version(1), writer: "w", changes });
-    expect(formatsIn(disk, "journal")).toEqual(['"format":3']);
-    for (let sequence = 2; sequence < 20; sequence++) await commit(store, sequence);
-    await store.close();
-    expect(formatsIn(disk, "snapshot")).toEqual(['"format":3']);
-    expect((await loadedFrom(disk)).state.quotas).toEqual([row]);
-  });
-
-  test("is a later one once there are transactions, which no earlier release may lead", async () => {
-    const disk = new MemoryDisk();
-    const store = new FileStore({ disk, clock: nodeClock, logger: silent }, { journalBytesMin: 0 });
-    await store.load();
-    const row = { topicId: topicId("1".repeat(32)), name: "__transaction_state", config: {}, partitionCount: 50 };
-    const changes: Change[] = [{ kind: "topic", row }];
-    await store.commit({ expected: FIRST, version: version(1), writer: "w", changes });
-    expect(formatsIn(disk, "journal")).toEqual(['"format":4']);
-    for (let sequence = 2; sequence < 20; sequence++) await commit(store, sequence);
-    await store.close();
-    expect(formatsIn(disk, "snapshot")).toEqual(['"format":4']);
-  });
-
-  test("is a later one with settings of groups", async () => {
-    const disk = new MemoryDisk();
-    const store = new FileStore({ disk, clock: nodeClock, logger: silent }, { journalBytesMin: 0 });
-    await store.load();
-    const row = { group: "g", config: { "consumer.session.timeout.ms": "50000" } };
-    const changes: Change[] = [{ kind: "groupConfigs", rows: [row] }];
-    await store.commit({ expected: FIRST, version: version(1), writer: "w", changes });
-    expect(formatsIn(disk, "journal")).toEqual(['"format":5']);
-    for (let sequence = 2; sequence < 20; sequence++) await commit(store, sequence);
-    await store.close();
-    expect(formatsIn(disk, "snapshot")).toEqual(['"format":5']);
-    expect((await loadedFrom(disk)).state.groupConfigs).toEqual([row]);
+    await store.commit({ expected: version(1), version: version(2), writer: "w", changes: [] });
+    expect([formatsIn(disk, "snapshot"), formatsIn(disk, "journal")]).toEqual([['"format":9'], ['"format":9']]);
   });
 
   test("that no release knows yet is refused in one line", async () => {
-    const disk = await journalOf(encodeRecord(1, { format: 6, version: version(1), writer: "w", changes: [] }));
-    await expect(loadedFrom(disk)).rejects.toThrow(/format 6.*use the version that wrote it/);
+    const disk = await journalOf(encodeRecord(1, { format: 10, version: version(1), writer: "w", changes: [] }));
+    await expect(loadedFrom(disk)).rejects.toThrow(/format 10.*use the version that wrote it/);
   });
 });

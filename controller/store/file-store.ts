@@ -8,7 +8,7 @@ import { isSameVersion } from "#contract/rows.ts";
 import { type Disk, type DiskFile, replaceFile } from "#ports/disk.ts";
 import { apply } from "../machine/apply.ts";
 import { EMPTY_STORED_STATE, FIRST_VERSION, type State, stateOf, storedOf } from "../machine/state.ts";
-import { formatOfChanges, formatOfState, hasMirroring, WITH_MIRRORING } from "../machine/stored-format.ts";
+import { STORED_FORMAT } from "../machine/stored-format.ts";
 import type { CommitOutcome, Loaded, MetadataStore, StoreWrite, Written } from "./metadata-store.ts";
 import {
   corruptStore,
@@ -51,8 +51,6 @@ export class FileStore implements MetadataStore {
   #state: State = stateOf(EMPTY_STORED_STATE, FIRST_VERSION, {});
   #writer = "";
   #snapshotBytes = 0;
-  /** See `StoreContent`. */
-  #format = 0;
   /** The last queued operation on the files. Once one has failed, all later ones fail. */
   #queue: Promise<unknown> = Promise.resolve();
   #isFull = false;
@@ -128,7 +126,6 @@ export class FileStore implements MetadataStore {
     this.#writer = writer;
     this.#number = number;
     this.#snapshotBytes = snapshotBytes;
-    this.#format = content.format;
     this.#damage = damage;
     this.#needsRewrite = false;
     if (damage === null) await this.#openJournal(journalEnd);
@@ -143,7 +140,7 @@ export class FileStore implements MetadataStore {
     if (!isSameVersion(this.#state.version, expected)) return "conflict";
     await this.#restoreFiles();
     if (this.#needsRewrite || this.#journal === null) return "unknown";
-    const stored: StoredCommit = { format: formatOfChanges(changes), version, writer, changes };
+    const stored: StoredCommit = { format: STORED_FORMAT, version, writer, changes };
     const record = encodeRecord(this.#number + 1, stored);
     const isAppended = await this.#append(this.#journal, record);
     await this.#mark(JOURNAL);
@@ -152,10 +149,7 @@ export class FileStore implements MetadataStore {
     this.#number++;
     this.#state = apply(this.#state, changes, version);
     this.#writer = writer;
-    this.#format = Math.max(this.#format, stored.format);
-    // Records of mirrored topics would prevent a rollback for as long as the files have them.
-    const isFormatObsolete = this.#format === WITH_MIRRORING && !hasMirroring(this.#state);
-    if (isFormatObsolete || this.#end > Math.max(this.#journalBytesMin, this.#snapshotBytes)) {
+    if (this.#end > Math.max(this.#journalBytesMin, this.#snapshotBytes)) {
       // Its failure meets the next commit.
       this.#inTurn(() => this.#compact()).catch(() => {});
     }
@@ -247,7 +241,7 @@ export class FileStore implements MetadataStore {
   async #compact(): Promise<void> {
     const { version } = this.#state;
     const stored: StoredSnapshot = {
-      format: formatOfState(this.#state),
+      format: STORED_FORMAT,
       version,
       writer: this.#writer,
       state: storedOf(this.#state),
@@ -271,7 +265,6 @@ export class FileStore implements MetadataStore {
     await this.#mark(JOURNAL);
     this.#end = 0;
     this.#inherited = NO_BYTES;
-    this.#format = stored.format;
     this.#needsRewrite = false;
     this.#snapshotBytes = payload.reduce((sum, piece) => sum + piece.length, HEADER_BYTES);
   }

@@ -42,8 +42,6 @@ export interface StoreContent {
   journalEnd: number;
   /** The record that ends there; empty if there is none. */
   lastRecord: Uint8Array;
-  /** The highest format of the snapshot and the journal's records. */
-  format: number;
   damage: StoreDamage | null;
 }
 
@@ -60,7 +58,6 @@ export async function readStoreFiles(disk: Pick<Disk, "readFile">): Promise<Stor
     snapshotBytes: 0,
     journalEnd: 0,
     lastRecord: NO_BYTES,
-    format: 0,
     damage: null,
   };
   const steps = [
@@ -99,7 +96,6 @@ function readSnapshot(file: Uint8Array | null, content: StoreContent): string | 
   if (snapshot.state === undefined) return "it is not a snapshot";
   const { version, writer, state } = snapshot as StoredSnapshot;
   content.number = read.number;
-  content.format = snapshot.format;
   content.state = stateOf({ ...state, partitions: state.partitions.map(held) }, version, {});
   content.writer = writer;
   content.snapshotBytes = file.length;
@@ -123,7 +119,6 @@ function replayJournal(file: Uint8Array | null, content: StoreContent): string |
     }
     if (number !== null && read.number !== number + 1) return `record ${read.number} is out of sequence at byte ${at}`;
     number = read.number;
-    content.format = Math.max(content.format, (read.value as Partial<StoredCommit> | null)?.format ?? 0);
     if (number > content.number) {
       const commit = commitOf(read.value);
       if (commit === null) return `the record at byte ${at} is not a commit`;

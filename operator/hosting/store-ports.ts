@@ -2,7 +2,7 @@ import { nodeClock } from "#adapters/node-clock.ts";
 import type { Logger } from "#base/logging.ts";
 import { noAnswer, type Requester } from "../adapters/kubernetes/api-request.ts";
 import { ApiShardObjects } from "../adapters/kubernetes/api-shard-objects.ts";
-import { olderOperator } from "../adapters/kubernetes/operator-pods.ts";
+import { areOperatorsAlike } from "../adapters/kubernetes/operator-pods.ts";
 import { ShardStore } from "../adapters/kubernetes/shard-store.ts";
 import type { StorePorts } from "./hosted-controller.ts";
 import type { ThreadData } from "./thread-calls.ts";
@@ -13,13 +13,12 @@ export function storePorts(
   { cluster: { namespace, name: cluster }, pod }: Pick<ThreadData, "cluster" | "pod">,
 ): StorePorts {
   const objectsBy = (through: Requester): ApiShardObjects => new ApiShardObjects(through, { namespace, cluster });
-  const whoIsOlder = () => olderOperator(client, pod);
   return {
-    areAllOperatorsNew: async () => (await whoIsOlder()) === null,
+    areAllOperatorsNew: () => areOperatorsAlike(client, pod),
     storeOf: ({ owner, isRecovering, mustExist, mayRead }) =>
       new ShardStore(
         { objects: objectsBy(rationed(client, mayRead)), clock: nodeClock, logger },
-        { cluster, labels: { "tidemark.dev/cluster": cluster }, owner, isRecovering, mustExist, whoIsOlder },
+        { cluster, labels: { "tidemark.dev/cluster": cluster }, owner, isRecovering, mustExist },
       ),
     setOwner: (owner) => objectsBy(client).setOwner(owner),
   };

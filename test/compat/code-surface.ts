@@ -14,7 +14,7 @@ import { registryOpenApi } from "../../broker/http/api/registry/registry-openapi
 import { routesOf } from "../../broker/http/api/routes.ts";
 import { FrameKind, REPLICATION_VERSION } from "../../broker/replication/transport/frames.ts";
 import { knownMetrics } from "../../tools/generate/registry.ts";
-import { CHANGES_VERSION } from "../../controller/machine/stored-format.ts";
+import { FIRST_FORMAT } from "../../controller/machine/stored-format.ts";
 import { root } from "../harness/root.ts";
 import { acceptedSurface } from "./accepted.ts";
 import { commandSurface } from "./command-surface.ts";
@@ -171,7 +171,7 @@ function processSurface(): Surface {
   const named = {
     "contract between controller and brokers": CONTRACT_VERSION,
     "replication between brokers": REPLICATION_VERSION,
-    "stored changes of the controller": CHANGES_VERSION,
+    "stored changes of the controller": FIRST_FORMAT,
     "upgrade to an exchange": EXCHANGE_PROTOCOL,
     ...Object.fromEntries(Object.entries(FrameKind).map(([name, kind]) => [`replication frame ${name}`, kind])),
     "path of control": internalRoutes.CONTROL_PATH,

@@ -22,7 +22,7 @@ export function hasObjectStore({ brokers }: State): boolean {
 }
 
 /** Null if no topic is tiered. All tiered topics have the same location. */
-export function anyTieredTopic(state: State): TopicRow | null {
+function anyTieredTopic(state: State): TopicRow | null {
   // Spares a cluster without a store the search. What is left of damaged metadata may have topics but no brokers.
   if (state.brokers.size > 0 && !hasObjectStore(state)) return null;
   for (const topic of state.topics.values()) if (usesStore(topic)) return topic;

@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import type { ApiRequest } from "./api-request.ts";
-import { olderOperator } from "./operator-pods.ts";
+import { areOperatorsAlike } from "./operator-pods.ts";
 
 const mesh = { name: "mesh", image: "mesh:1", imageID: "sha256:mesh" };
 const pod = (name: string, { image = "tidemark:2", imageID = "sha256:2", phase = "Running" } = {}) => ({
@@ -11,7 +11,7 @@ const pod = (name: string, { image = "tidemark:2", imageID = "sha256:2", phase =
 
 const asked: string[] = [];
 const look = (pods: readonly ReturnType<typeof pod>[], status = 200) =>
-  olderOperator(
+  areOperatorsAlike(
     {
       async request({ path }: ApiRequest) {
         asked.push(path);
@@ -22,19 +22,18 @@ const look = (pods: readonly ReturnType<typeof pod>[], status = 200) =>
     { podNamespace: "ops", podName: "me" },
   );
 
-test("nobody is older when all pods of the installation run what this one runs", async () => {
-  expect(await look([pod("me"), pod("other")])).toBeNull();
+test("the operators are alike when all pods of the installation run the same image", async () => {
+  expect(await look([pod("me"), pod("other")])).toBe(true);
   expect(asked.at(-1)).toContain("/namespaces/ops/pods?labelSelector=app.kubernetes.io%2Fname%3Dtidemark-operator");
-  expect(await look([pod("me"), pod("begins", { imageID: "" })])).toBeNull();
-  expect(await look([pod("me"), pod("gone", { imageID: "sha256:1", phase: "Failed" })])).toBeNull();
+  expect(await look([pod("me"), pod("begins", { imageID: "" })])).toBe(true);
+  expect(await look([pod("me"), pod("gone", { imageID: "sha256:1", phase: "Failed" })])).toBe(true);
 });
 
-test("a pod with another image is named, and so is one that has yet to begin", async () => {
-  const named = { reason: expect.stringContaining("operator pod old runs another"), isSeen: true };
-  expect(await look([pod("me"), pod("old", { imageID: "sha256:1" })])).toEqual(named);
-  expect(await look([pod("me"), pod("old", { image: "tidemark:1", imageID: "" })])).toEqual(named);
+test("a pod with another image is not alike, also before it has started", async () => {
+  expect(await look([pod("me"), pod("old", { imageID: "sha256:1" })])).toBe(false);
+  expect(await look([pod("me"), pod("old", { image: "tidemark:1", imageID: "" })])).toBe(false);
 });
 
-test("without the right to see pods the answer says to upgrade the chart", async () => {
-  expect(await look([], 403)).toEqual({ reason: expect.stringMatching(/forbidden.*upgrade the chart/), isSeen: false });
+test("pods that cannot be read are not alike", async () => {
+  expect(await look([], 403)).toBe(false);
 });

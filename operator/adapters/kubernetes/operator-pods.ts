@@ -27,35 +27,19 @@ function imageOf(pod: KubernetesObject): { image: string; imageID: string } {
 
 const isOver = (pod: KubernetesObject): boolean => /Succeeded|Failed/.test(fieldsOf<V1Pod>(pod).status?.phase ?? "");
 
-export interface OtherOperator {
-  /** One line of who is in the way. */
-  readonly reason: string;
-  /** False: the pods cannot be read, so there only may be one. */
-  readonly isSeen: boolean;
-}
-
-/**
- * Whether another of the operator's pods runs another program than this one: it could take over, and does not read
- * what only this one knows. Null when all are alike.
- */
-export async function olderOperator(
+/** Whether all of the operator's pods run the same program as this one. False if the pods cannot be read. */
+export async function areOperatorsAlike(
   client: Requester,
   { podNamespace: namespace, podName: name }: { podNamespace: string; podName: string },
-): Promise<OtherOperator | null> {
+): Promise<boolean> {
   const ask = (path: string): Promise<ApiAnswer> => client.request({ method: "GET", path, timeoutMs: TIMEOUT_MS });
   const own = await ask(objectPath({ kind: "Pod", namespace, name }));
-  const me = own.status === 200 ? (own.body as KubernetesObject) : null;
-  const labels = me?.metadata.labels ?? {};
-  const common = Object.fromEntries(COMMON_LABELS.map((label) => [label, labels[label] ?? ""]));
+  if (own.status !== 200) return false;
+  const me = own.body as KubernetesObject;
+  const common = Object.fromEntries(COMMON_LABELS.map((label) => [label, me.metadata.labels?.[label] ?? ""]));
   const query = new URLSearchParams(selectorQuery(common));
-  const listed = me === null ? own : await ask(`${collectionPath("Pod", namespace)}?${query}`);
-  if (me === null || listed.status !== 200) {
-    const says = "cannot verify that all operator pods run this version";
-    return { reason: `${says} (${listed.message}); upgrade the chart, then retry`, isSeen: false };
-  }
+  const listed = await ask(`${collectionPath("Pod", namespace)}?${query}`);
+  if (listed.status !== 200) return false;
   const { items } = listed.body as { items: readonly KubernetesObject[] };
-  const other = items.find((pod) => !isOver(pod) && !isSameProgram(pod, me));
-  if (other === undefined) return null;
-  const reason = `operator pod ${other.metadata.name} runs another version; retry when the upgrade is complete`;
-  return { reason, isSeen: true };
+  return items.every((pod) => isOver(pod) || isSameProgram(pod, me));
 }

@@ -4,16 +4,7 @@ import { controllerEpoch } from "#base/ids.ts";
 import { type Check, isObject, list, nullable, object, parseJson, text, whole } from "#base/shape.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import { backupRowsOf, hasSecurity, type State, type StoredState } from "../../../controller/machine/state.ts";
-import {
-  formatWith,
-  hasBackup,
-  hasMirroring,
-  hasTiering,
-  isKnownFormat,
-  WITH_BACKUP,
-  WITH_JOURNAL,
-} from "../../../controller/machine/stored-format.ts";
-import { hasTransactions } from "../../../controller/machine/transactions.ts";
+import { isKnownFormat, STORED_FORMAT } from "../../../controller/machine/stored-format.ts";
 import type { ShardObject } from "./shard-objects.ts";
 import type { RowState, StoredRow } from "./shard-rows.ts";
 
@@ -86,30 +77,21 @@ export interface Fence {
 export type RootData = Head & { readonly fence: Fence };
 
 export function indexOf(state: State, { committer, shards }: Pick<Index, "committer" | "shards">): Index {
-  const kinds = {
-    hasSecurity: hasSecurity(state),
-    hasTransactions: hasTransactions(state),
-    hasBackup: hasBackup(state),
-    hasMirroring: hasMirroring(state),
-  };
   return {
-    format: formatWith({ ...kinds, hasQuotas: false, hasGroupConfigs: false, hasTiering: hasTiering(state) }),
+    format: STORED_FORMAT,
     clusterId: state.clusterId,
     nextBrokerEpoch: state.nextBrokerEpoch,
     nextProducerId: state.nextProducerId,
     brokers: [...state.brokers.values()],
     brokerConfigs: [...state.brokerConfigs].map(([broker, config]) => ({ broker, config })),
     history: state.history,
-    ...(kinds.hasSecurity ? { decoyKey: state.security.decoyKey } : {}),
+    ...(hasSecurity(state) ? { decoyKey: state.security.decoyKey } : {}),
     ...backupRowsOf(state),
     version: markOf(state.version),
     committer,
     shards,
   };
 }
-
-/** The journal's head has the current format. The page stays until the next checkpoint, and must allow a rollback. */
-export const indexPageOf = (head: Head): Head => ({ ...head, format: Math.min(head.format, WITH_BACKUP) });
 
 const numbers = list(whole(0));
 const objects = list(isObject);
@@ -151,7 +133,7 @@ function decoder<T>(hasShape: Check): (object: ShardObject) => T {
     // An older operator writes no checksum.
     if ("crc" in value && !isChecksumValid(spec.data)) throw unreadable(name);
     const { format } = value;
-    if (typeof format !== "number" || !(isKnownFormat(format) || format === WITH_JOURNAL)) {
+    if (typeof format !== "number" || !isKnownFormat(format)) {
       throw new TidemarkError(
         "STORE_CORRUPT",
         `MetadataShard ${name} has format ${String(format)}, unknown to this operator; run the version that wrote it`,

@@ -2,8 +2,7 @@ import { crc32 } from "node:zlib";
 import { type PackedPartitions, packPartitions, unpackPartitions } from "#contract/packed-partitions.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../../../controller/machine/changes.ts";
-import type { State } from "../../../controller/machine/state.ts";
-import { formatOfState, WITH_JOURNAL } from "../../../controller/machine/stored-format.ts";
+import { STORED_FORMAT } from "../../../controller/machine/stored-format.ts";
 import type { Commit, Written } from "../../../controller/store/metadata-store.ts";
 import { type JournalHead, type Mark, markOf, type PageData, type PageLink, versionOf } from "./shard-codec.ts";
 import type { ShardLimits } from "./shard-limits.ts";
@@ -91,7 +90,7 @@ export function appended(
       return at > 0 && sizeBytes > pageBytesMax;
     });
     const previous = pages.at(-1)?.link ?? null;
-    pages.push(addPage({ format: WITH_JOURNAL, previous, entries: tail.splice(0, end < 0 ? tail.length : end) }));
+    pages.push(addPage({ format: STORED_FORMAT, previous, entries: tail.splice(0, end < 0 ? tail.length : end) }));
   }
   return { ...journal, pages, tail };
 }
@@ -113,9 +112,8 @@ export const trimmed = (journal: Journal, { index, pageCount }: { index: PageLin
 /** Pages that must not be written while the root names this journal. */
 export const pagesInUse = ({ index, pages }: Journal): number[] => [index[0], ...pages.map(({ link }) => link[0])];
 
-export const headOf = ({ index, pages, tail }: Journal, { version, writer }: Written, state: State): JournalHead => ({
-  // The index may be older than the first tiered topic, backup or restore.
-  format: Math.max(formatOfState(state), WITH_JOURNAL),
+export const headOf = ({ index, pages, tail }: Journal, { version, writer }: Written): JournalHead => ({
+  format: STORED_FORMAT,
   version: markOf(version),
   committer: writer,
   journal: { index, last: pages.at(-1)?.link ?? null, pageCount: pages.length, tail },

@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { EMPTY_STORED_STATE, FIRST_VERSION, type State, stateOf } from "../../../controller/machine/state.ts";
 import type { Written } from "../../../controller/store/metadata-store.ts";
-import { type Head, type Index, indexOf, indexPageOf, markOf, type PageLink } from "./shard-codec.ts";
+import { type Head, type Index, indexOf, markOf, type PageLink } from "./shard-codec.ts";
 import { textOf } from "./shard-fencing.ts";
 import {
   appended,
@@ -101,7 +101,7 @@ export class ShardLayout {
 
   /** What the root says now. */
   head(): Head {
-    return this.#journal === null ? this.#index() : headOf(this.#journal, writtenOf(this.#newest), this.#newest.state);
+    return this.#journal === null ? this.#index() : headOf(this.#journal, writtenOf(this.#newest));
   }
 
   /** Writes the shards that differ from `next`, and leaves no journal. */
@@ -124,7 +124,7 @@ export class ShardLayout {
     const parts = this.#spareShards(next, hasPart);
     const addPage = this.#pageAdder(next, parts);
     const checkpoint = this.#checkpoint?.parts.size === 0 ? this.#checkpoint : null;
-    const before = this.#journal ?? { index: addPage(indexPageOf(this.#index())).link, pages: [], tail: [] };
+    const before = this.#journal ?? { index: addPage(this.#index()).link, pages: [], tail: [] };
     const kept = checkpoint === null ? before : trimmed(before, checkpoint);
     const journal = appended(kept, entries, { ...this.#scale(), addPage });
     if (fillOf(journal, this.#scale()) > FILL_MAX) return null;
@@ -134,7 +134,7 @@ export class ShardLayout {
       this.#journal = journal;
       this.#newest = next;
     };
-    return { parts, head: headOf(journal, writtenOf(next), next.state), adopt };
+    return { parts, head: headOf(journal, writtenOf(next)), adopt };
   }
 
   /** What a checkpoint has yet to write; it begins when the journal is long enough. Not while a plan is under way. */
@@ -142,7 +142,7 @@ export class ShardLayout {
     const journal = this.#journal;
     if (this.#checkpoint === null && journal !== null && fillOf(journal, this.#scale()) >= 1) {
       const plan = this.#rewrite(this.#newest);
-      const { link: index } = this.#pageAdder(this.#newest, plan.parts)(indexPageOf(plan.head));
+      const { link: index } = this.#pageAdder(this.#newest, plan.parts)(plan.head);
       this.#checkpoint = { ...plan, index, pageCount: journal.pages.length };
     }
     return this.#checkpoint?.parts ?? null;

@@ -6,7 +6,6 @@ import type { QuotaRow } from "#contract/quotas.ts";
 import type { DeletionRow, PartitionRow, RequiredRowField, TopicRow } from "#contract/rows.ts";
 import type { UserRow } from "#contract/users.ts";
 import type { State, StoredState } from "../../../controller/machine/state.ts";
-import { formatWith } from "../../../controller/machine/stored-format.ts";
 
 /** Rows by a key that is unique in the store. They are the controller's own objects, not copies. */
 export type Rows = ReadonlyMap<string, object>;
@@ -23,14 +22,6 @@ const ACL = "a/";
 const QUOTA = "q/";
 const GROUP = "g/";
 const PROMOTION = "m/";
-
-/** The first release takes a row that it does not know for a topic's deletion. */
-export function formatOfKeys(keys: readonly string[]): number {
-  const has = (prefix: string): boolean => keys.some((key) => key.startsWith(prefix));
-  // The index records whether there are transactions, tiered or mirrored topics, or a backup.
-  const kinds = { hasQuotas: has(QUOTA), hasTransactions: false, hasTiering: false, hasGroupConfigs: has(GROUP) };
-  return formatWith({ ...kinds, hasBackup: false, hasMirroring: false, hasSecurity: has(USER) || has(ACL) });
-}
 
 /** Fields of a partition's row under one letter. Others, such as those of later versions, keep their names. */
 const LETTERS: Readonly<Record<string, string>> = {

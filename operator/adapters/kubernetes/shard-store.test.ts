@@ -3,7 +3,6 @@ import type { Change } from "../../../controller/machine/changes.ts";
 import { isForeign } from "../../../controller/machine/history.ts";
 import { stateOf } from "../../../controller/machine/state.ts";
 import { type StoreWrite, usedEpochOf } from "../../../controller/store/metadata-store.ts";
-import type { OtherOperator } from "./operator-pods.ts";
 import type { ShardObject } from "./shard-objects.ts";
 import { after, brokerLost, comparable, takeoverOf, topicDeleted, topicIdOf, topicCreated } from "./testing/commits.ts";
 import { FakeApi, type WriteFault } from "./testing/fake-shard-objects.ts";
@@ -309,15 +308,12 @@ describe("users and rules", () => {
       operation: "READ",
       permission: "ALLOW",
     }) as const;
-  const formatsOf = (api: FakeApi) => [...api.objects.values()].map(({ spec }) => spec.data.slice(0, 11));
 
-  test("stand in rows of their own, in a format that the first release refuses", async () => {
+  test("stand in rows of their own", async () => {
     const api = new FakeApi();
     const writer = await tookOver(api, "w");
     await writer.commit(topicCreated(1, 3));
-    expect(new Set(formatsOf(api))).toEqual(new Set(['{"format":1']));
     for (const name of ["alice", "bob"]) expect(await writer.commit([user(name)])).toBe("committed");
-    expect(new Set(formatsOf(api))).toEqual(new Set(['{"format":2']));
     const removal = { decoyKey: "d", users: [], acls: [], removedUsers: ["bob"], removedAcls: [rule("alice")] };
     await writer.commit([{ kind: "security", rows: removal }]);
     const state = await stateIn(api);
@@ -325,7 +321,7 @@ describe("users and rules", () => {
     expect([[...state.security.users.keys()], [...state.security.acls.values()]]).toEqual([["alice"], [rule("bob")]]);
   });
 
-  test("are followed by quotas, in a format that a release without them refuses", async () => {
+  test("are followed by quotas", async () => {
     const api = new FakeApi();
     const writer = await tookOver(api, "w");
     await writer.commit(topicCreated(1, 3));
@@ -334,51 +330,22 @@ describe("users and rules", () => {
       values: rate === undefined ? {} : { request_percentage: rate },
     });
     await writer.commit([{ kind: "quotas", rows: [quota(null, 0.5), quota("c", 1)] }]);
-    expect(formatsOf(api)).toContain('{"format":3');
     await writer.commit([{ kind: "quotas", rows: [quota("c")] }]);
     const state = await stateIn(api);
     expect(comparable(state)).toEqual(comparable(writer.state));
     expect([[...state.quotas.values()], state.deletions.size]).toEqual([[quota(null, 0.5)], 0]);
   });
 
-  test("are followed by settings of groups, in a format that a release without them refuses", async () => {
+  test("are followed by settings of groups", async () => {
     const api = new FakeApi();
     const writer = await tookOver(api, "w");
     const row = (group: string, config: Record<string, string>) => ({ group, config });
     const one = row("a/b", { "share.isolation.level": "read_committed" });
     await writer.commit([{ kind: "groupConfigs", rows: [one, row("c", { "share.auto.offset.reset": "earliest" })] }]);
-    expect(formatsOf(api)).toContain('{"format":5');
     await writer.commit([{ kind: "groupConfigs", rows: [row("c", {})] }]);
     const state = await stateIn(api);
     expect(comparable(state)).toEqual(comparable(writer.state));
     expect([[...state.groupConfigs.values()], state.deletions.size]).toEqual([[one], 0]);
-  });
-
-  test("are followed by transactions, which the root tells", async () => {
-    const api = new FakeApi();
-    const writer = await tookOver(api, "w");
-    await writer.commit([
-      { kind: "topic", row: { topicId: topicIdOf(1), name: "__transaction_state", config: {}, partitionCount: 1 } },
-    ]);
-    expect(formatsOf(api).sort()).toEqual(['{"format":1', '{"format":4']);
-    await writer.commit(topicCreated(2, 1));
-    expect(formatsOf(api)).toContain('{"format":4');
-    expect(comparable(await stateIn(api))).toEqual(comparable(writer.state));
-  });
-
-  test("are not stored while an operator of an earlier version could take over", async () => {
-    const api = new FakeApi();
-    const old = { reason: "pod x is older", isSeen: true };
-    let older: OtherOperator | null = old;
-    const writer = await tookOver(api, "w", { whoIsOlder: async () => older });
-    expect(await writer.commit([user("alice")])).toEqual({ refused: "pod x is older" });
-    expect(await writer.commit(topicCreated(1, 1))).toBe("committed");
-    older = null;
-    expect(await writer.commit([user("alice")])).toBe("committed");
-    older = old;
-    expect(await writer.commit([user("bob")])).toBe("committed");
-    const row = { entity: { user: "bob" }, values: { request_percentage: 1 } };
-    expect(await writer.commit([{ kind: "quotas", rows: [row] }])).toEqual({ refused: "pod x is older" });
   });
 });
 

@@ -5,7 +5,6 @@ import { Semaphore } from "#base/semaphore.ts";
 import { isSameVersion } from "#contract/rows.ts";
 import { apply } from "../../../controller/machine/apply.ts";
 import { FIRST_VERSION, storedOf } from "../../../controller/machine/state.ts";
-import { formatOfChanges, formatOfState } from "../../../controller/machine/stored-format.ts";
 import type {
   CommitOutcome,
   Loaded,
@@ -13,7 +12,6 @@ import type {
   StoreWrite,
   Written,
 } from "../../../controller/store/metadata-store.ts";
-import type { OtherOperator } from "./operator-pods.ts";
 import { checkedText, decodeRoot, type Head, type RootData, versionOf } from "./shard-codec.ts";
 import { needsFence } from "./shard-fencing.ts";
 import { entriesOf, jsonBytes } from "./shard-journal.ts";
@@ -46,8 +44,6 @@ export interface ShardStoreOptions extends ShardWriterOptions {
   readonly isRecovering?: boolean;
   /** The cluster has had metadata: without a root the store is lost, not new. */
   readonly mustExist?: boolean;
-  /** An operator that could take over, and may not read what only this release knows. Left out: there is none. */
-  readonly whoIsOlder?: () => Promise<OtherOperator | null>;
   readonly limits?: ShardLimits;
 }
 
@@ -174,13 +170,13 @@ export class ShardStore implements MetadataStore {
     if (!isSameVersion(state.version, write.expected)) return "conflict";
     const next = { state: apply(state, write.changes, write.version), writer: write.writer };
     // What brokers kept is stored whatever it is: without it nothing could be decided.
-    const refused = this.#isInCharge ? await this.#objectionTo(write, next) : null;
+    const refused = this.#isInCharge ? this.#objectionTo(write, next) : null;
     if (refused !== null) return { refused };
     const plan = this.#usesJournal ? this.#planEntries(write, next) : null;
     return plan === null ? this.#writeShards(next) : this.#begin(next, plan);
   }
 
-  async #objectionTo({ changes }: StoreWrite, next: Revision): Promise<string | null> {
+  #objectionTo({ changes }: StoreWrite, next: Revision): string | null {
     const { state } = this.#layout.newest;
     const isOvergrown = (after: object, before: object = {}): boolean =>
       sizeOfRow("", after) > Math.max(SETTINGS_BYTES_MAX, sizeOfRow("", before));
@@ -189,9 +185,7 @@ export class ShardStore implements MetadataStore {
         ? isOvergrown(change.row, state.topics.get(change.row.topicId))
         : change.kind === "brokerConfig" && isOvergrown([...next.state.brokerConfigs], [...state.brokerConfigs]),
     );
-    if (hasTooMuch) return TOO_MUCH;
-    if (formatOfChanges(changes) <= formatOfState(state)) return null;
-    return (await this.#options.whoIsOlder?.())?.reason ?? null;
+    return hasTooMuch ? TOO_MUCH : null;
   }
 
   /** A takeover goes on as it finds the store, and so has no shard to write. */

@@ -1,6 +1,7 @@
+import { STORED_FORMAT } from "../../../controller/machine/stored-format.ts";
 import type { Index, Mark, ShardData } from "./shard-codec.ts";
 import type { ShardLimits } from "./shard-limits.ts";
-import { formatOfKeys, type RowChanges, type Rows, sizeOfRow, storedRowOf } from "./shard-rows.ts";
+import { type RowChanges, type Rows, sizeOfRow, storedRowOf } from "./shard-rows.ts";
 
 interface Shard {
   /** Of its last write that counts. */
@@ -82,7 +83,7 @@ export class ShardTable {
     const { mark, rows } = this.#shards.get(number) ?? emptyShard();
     const after = new Map([...rows, ...changes]);
     return {
-      format: formatOfKeys([...after.keys()]),
+      format: STORED_FORMAT,
       base: mark,
       undo: [...changes.keys()].map((key) => storedRowOf(key, rows.get(key) ?? null)),
       rows: [...after].filter(([, row]) => row !== null).map(([key, row]) => storedRowOf(key, row)),

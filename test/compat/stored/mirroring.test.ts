@@ -8,10 +8,9 @@ import { decodeMetadata } from "../../../broker/backup/format/metadata-codec.ts"
 import { MemoryDisk } from "../../../broker/storage/testing/memory-disk.ts";
 import { storedOf } from "../../../controller/machine/state.ts";
 import { FileStore } from "../../../controller/store/file-store.ts";
-import { readStoreFiles } from "../../../controller/store/store-files.ts";
 import { FakeApi } from "../../../operator/adapters/kubernetes/testing/fake-shard-objects.ts";
 import { stateIn } from "../../../operator/adapters/kubernetes/testing/store-writer.ts";
-import { filesAfter, MIRRORED_ROW, MIRRORING, PROMOTED_ROW, PROMOTING, PROMOTION, shardsAfter } from "./mirroring.ts";
+import { MIRRORED_ROW, PROMOTED_ROW, PROMOTION } from "./mirroring.ts";
 import type { StoredShards } from "./shards.ts";
 
 const stored = JSON.parse(readFileSync(path.join(import.meta.dirname, "mirroring.json"), "utf8")) as {
@@ -31,20 +30,4 @@ test("a journal, MetadataShards and a backup keep a mirrored topic and a promoti
     const topics = [MIRRORED_ROW, { closedLogs: PROMOTED_ROW.closedLogs }];
     expect(opened).toMatchObject({ topics, promotions: [PROMOTION] });
   }
-});
-
-test("no file has format 9 after the last promotion", async () => {
-  expect((await readStoreFiles(await filesAfter([MIRRORING]))).format).toBe(9);
-  const { format, state } = await readStoreFiles(await filesAfter([MIRRORING, PROMOTING]));
-  expect([format, state.promotions.size]).toEqual([1, 1]);
-});
-
-test.each([false, true])("no MetadataShard has format 9 after the last promotion (journal: %s)", async (hasJournal) => {
-  const formatsIn = (api: FakeApi): number[] =>
-    api.list().map(({ spec }) => (JSON.parse(spec.data) as { format: number }).format);
-  expect(formatsIn(await shardsAfter([MIRRORING, MIRRORING.slice(-1)], { hasJournal }))).toContain(9);
-  const api = await shardsAfter([MIRRORING, PROMOTING], { hasJournal });
-  expect(formatsIn(api).includes(6)).toBe(hasJournal);
-  expect(formatsIn(api)).not.toContain(9);
-  expect((await stateIn(api)).promotions.size).toBe(1);
 });

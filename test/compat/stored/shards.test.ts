@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
-import { decodeRoot } from "../../../operator/adapters/kubernetes/shard-codec.ts";
+import { decodeRoot, type RootData } from "../../../operator/adapters/kubernetes/shard-codec.ts";
 import { brokerLost, topicCreated } from "../../../operator/adapters/kubernetes/testing/commits.ts";
 import { FakeApi } from "../../../operator/adapters/kubernetes/testing/fake-shard-objects.ts";
 import { Writer } from "../../../operator/adapters/kubernetes/testing/store-writer.ts";
@@ -29,15 +29,16 @@ test.each([
   const api = new FakeApi();
   for (const object of stored.shards) api.put(object);
   const load = () => new Writer(api, "today", { cluster: "log" }).load();
-  const format = (): number => decodeRoot(api.objects.get("log-root")!).format;
+  const root = (): RootData => decodeRoot(api.objects.get("log-root")!);
   const writer = await load();
   // What later code adds is its own.
   expect(orderedState(writer.state)).toMatchObject({ ...stored.state });
-  expect([format(), writer.state.brokers.size, writer.state.topics.size]).toEqual([fixture.format, 2, fixture.topics]);
+  const { brokers, topics } = writer.state;
+  expect([root().format, brokers.size, topics.size]).toEqual([fixture.format, 2, fixture.topics]);
   expect(await writer.takeOver()).toBe("committed");
   await writer.commit(topicCreated(2000, 300));
   await writer.commit(brokerLost(writer.state));
-  expect([format(), orderedState((await load()).state)]).toEqual([6, orderedState(writer.state)]);
+  expect(["journal" in root(), orderedState((await load()).state)]).toEqual([true, orderedState(writer.state)]);
   await writer.store.handOn();
-  expect([format(), orderedState((await load()).state)]).toEqual([1, orderedState(writer.state)]);
+  expect(["journal" in root(), orderedState((await load()).state)]).toEqual([false, orderedState(writer.state)]);
 });

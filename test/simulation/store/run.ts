@@ -63,7 +63,6 @@ export class StoreRun {
   readonly #options: StoreRunOptions;
   readonly #storeOptions: ShardStoreOptions;
   #processes = 0;
-  #hasOlderPod = false;
   #isCalm = false;
   /** By the root: who may write, and the checksum of the journal's index. */
   #root: { readonly writer: string; readonly index: number | null } = { writer: "", index: null };
@@ -75,8 +74,7 @@ export class StoreRun {
     this.scheduler = new Scheduler(random.split("scheduler"));
     this.#api = new SimulatedApi(this.scheduler, random.split("api"));
     this.#api.onWritten = (object, { isLate }) => this.#onWritten(object, isLate);
-    const whoIsOlder = async () => (this.#hasOlderPod ? { reason: "a pod is older", isSeen: true } : null);
-    this.#storeOptions = { cluster: "c", labels: {}, limits: limitsOf(random), whoIsOlder };
+    this.#storeOptions = { cluster: "c", labels: {}, limits: limitsOf(random) };
   }
 
   /** Has to be called by the event loop itself, and not from a promise: the scheduler drains those. */
@@ -87,7 +85,6 @@ export class StoreRun {
     this.#api.faults = { silence, refusal, label, death, pause };
     const reignUs = random.pick([500_000, 2_000_000, 8_000_000]);
     while (this.scheduler.nowUs < FAULTY_US && this.oracle.violation === null) {
-      if (random.chance(0.3)) this.#hasOlderPod = random.chance(0.3);
       this.#start();
       this.#pass(random.between(1, random.chance(0.3) ? 20_000 : reignUs));
     }
@@ -149,9 +146,7 @@ export class StoreRun {
     let refused: (readonly Change[])[] = [];
     while (state !== null) {
       const isAgain = refused.length > 0 && random.chance(0.5);
-      // Beside an older operator the store rightly refuses the first user.
-      const hasUsers = !this.#isCalm;
-      const write = commitOf(state, name, isAgain ? random.pick(refused) : anyChanges(random, state, { hasUsers }));
+      const write = commitOf(state, name, isAgain ? random.pick(refused) : anyChanges(random, state));
       const settled = await committer.commit(write);
       if (settled !== "committed" && typeof settled !== "object") break;
       this.counts[settled === "committed" ? "commits" : "refusals"]++;
