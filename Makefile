@@ -156,14 +156,9 @@ workflows-check: setup ## Check the GitHub workflows with actionlint (needs micr
 compat: setup ## Check that all released commands, routes, APIs, configs, resources, values, metrics and targets exist
 	@$(NODE) test/compat/main.ts
 
-.PHONY: compat-listeners
-compat-listeners: setup ## Check that no released operator creates load balancers for cluster-ip or tlsroute listeners
-	@$(NODE) test/compat/listeners.ts
-
 .PHONY: compat-roll
 compat-roll: setup ## Test a rolling upgrade and rollback while clients write (FROM=COMMIT selects the release)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/compat/roll.ts --from $(FROM)
-	@$(NODE) test/compat/schemas.ts
 	@$(NODE) test/compat/demotion.ts
 	@$(NODE) test/operations/rollback.ts
 	@$(NODE) test/simulation/store/main.ts --seeds 20 --quiet --from $(FROM)
@@ -190,8 +185,8 @@ chaos: setup ## Run histories with damage, network partitions and power loss (MI
 		$(if $(STORE),--store)
 
 .PHONY: chaos-wal
-chaos-wal: setup ## Test power losses, damage and rollbacks with a write-ahead log (S=rollback, SEED=n, ARGS=...; needs Go)
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/wal/main.ts $(GIVEN_SEED) $(ARGS) $(S)
+chaos-wal: setup ## Test power losses and damage with a write-ahead log (S=damage, SEED=n; needs Go)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/wal/main.ts $(GIVEN_SEED) $(S)
 
 .PHONY: degraded
 degraded: setup ## Check that service returns while a broker or node is degraded (S="disk-2s flaps"; ARGS=--kafka)

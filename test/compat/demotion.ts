@@ -7,37 +7,11 @@ import { RollingCluster } from "./rolling-cluster.ts";
 
 /* Part of `make compat-roll`: upgrades and rollbacks while a broker is demoted. */
 
-const LAST_WITHOUT_DEMOTION = "4fb9bcd";
-
 async function produce(cluster: RollingCluster, value: string): Promise<void> {
   const { code, err } = await new Run(["produce", "t", "--bootstrap", cluster.bootstrap], {
     input: `${value}\n`,
   }).told();
   assert.equal(code, 0, err);
-}
-
-/** `replace` waits until every replica is in sync, so it also checks that the demoted broker rejoins. */
-async function rollBackToNoDemotion(cluster: RollingCluster): Promise<string[]> {
-  const demote = (): Promise<string> => cluster.told("brokers", "demote", "2");
-  await assert.rejects(demote, /every broker must run Tidemark 0\.6\.0/);
-  for (const member of ["controller", 0, 1, 2] as const) await cluster.replace(member, "today's");
-
-  assert.match(await demote(), /is in no ISR/);
-  await produce(cluster, "first");
-  await cluster.replace(2, "the released");
-  assert.equal(
-    (await cluster.status())?.brokers.some(({ demotion }) => demotion !== undefined),
-    false,
-  );
-  await assert.rejects(demote, /Broker \d is older than version 0\.6\.0/);
-
-  await cluster.replace(2, "today's");
-  assert.match(await demote(), /is in no ISR/);
-  await produce(cluster, "second");
-  await cluster.replace("controller", "the released");
-  await assert.rejects(demote, /the controller's version does not support demotion/);
-  assert.doesNotMatch(await cluster.told("topics", "show", "t"), /demoted/);
-  return ["first", "second"];
 }
 
 async function expectDemotion(cluster: RollingCluster, broker: number): Promise<void> {
@@ -67,13 +41,12 @@ async function rollDuringDemotion(cluster: RollingCluster): Promise<string[]> {
   return written;
 }
 
-/** @param scenario  Returns the records that it has written. */
-async function run(release: string, scenario: (cluster: RollingCluster) => Promise<string[]>): Promise<void> {
-  const cluster = new RollingCluster(releasedCheckout(release));
+async function main(): Promise<void> {
+  const cluster = new RollingCluster(releasedCheckout(NEWEST_RELEASE));
   try {
     await cluster.start({});
     await cluster.told("topics", "create", "t", "--partitions", "1", "--replication-factor", "3");
-    const written = await scenario(cluster);
+    const written = await rollDuringDemotion(cluster);
     assert.equal(await cluster.told("consume", "t"), `${written.join("\n")}\n`);
     assert.deepEqual([...cluster.exits, ...cluster.damageLines], []);
   } finally {
@@ -81,7 +54,5 @@ async function run(release: string, scenario: (cluster: RollingCluster) => Promi
   }
 }
 
-await run(LAST_WITHOUT_DEMOTION, rollBackToNoDemotion);
-process.stdout.write("demotion: a demoted broker rejoins after a rollback of a broker or the controller to 0.5.0\n");
-await run(NEWEST_RELEASE, rollDuringDemotion);
+await main();
 process.stdout.write(`demotion: a demotion outlasts an upgrade from ${NEWEST_RELEASE} and a rollback\n`);

@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
-import path from "node:path";
 import type { Kafka } from "kafkajs";
 import { topicId } from "#base/ids.ts";
 import { until } from "#testing/until.ts";
@@ -18,9 +16,6 @@ import type { RollingCluster } from "./rolling-cluster.ts";
 const MIRRORED = "mirrored";
 const PROMOTED = "promoted";
 const SUBJECT = "rolled-value";
-
-/** Mirroring and the schema registry were released together. */
-export const supportsMigration = (released: string): boolean => existsSync(path.join(released, "mirror"));
 
 /** Each version has one more optional field than the version before it. */
 function schemaOf(version: number) {

@@ -1,5 +1,4 @@
 import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
 import path from "node:path";
 import type { SpecContext } from "../../operator/specs/context.ts";
 import { brokerJson } from "../../operator/specs/broker-json.ts";
@@ -38,9 +37,7 @@ podOptions(json, pod, "broker.json");
  * operator tells it, and refuses fields and settings that it does not know. Null, or what it says.
  */
 export function refusalOfPodOptions(released: string): string | null {
-  // Version 0.1.0 has the module directly in broker/.
-  const directory = existsSync(path.join(released, "broker/process")) ? "broker/process" : "broker";
-  const args = ["--input-type=module", "-e", READ, path.join(released, directory, "pod-options.ts")];
+  const args = ["--input-type=module", "-e", READ, path.join(released, "broker/process/pod-options.ts")];
   const json = JSON.stringify(brokerJson(CONTEXT as SpecContext));
   const { status, stderr } = spawnSync(process.execPath, [...args, json], { encoding: "utf8" });
   if (status === 0) return null;

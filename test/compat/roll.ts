@@ -9,18 +9,17 @@ import { churn, CHURN_CONFIG } from "./churn.ts";
 import { commitAsMember } from "./classic-member.ts";
 import { GroupMember } from "./group-member.ts";
 import { IdleShareGroup } from "./idle-share-group.ts";
-import { MigrationLoad, supportsMigration } from "./migration-load.ts";
+import { MigrationLoad } from "./migration-load.ts";
 import { refusalOfPodOptions } from "./pods.ts";
 import { NEWEST_RELEASE } from "../harness/releases.ts";
 import { RollingCluster } from "./rolling-cluster.ts";
-import { finishTieredLoad, STORE_CONFIG, startTieredLoad, supportsStore } from "./tiered-load.ts";
+import { finishTieredLoad, STORE_CONFIG, startTieredLoad } from "./tiered-load.ts";
 
 /*
  * `make compat-roll`: a cluster of released processes becomes one of today's, process by process, while idempotent
  * clients write. After each step, clients create and delete topics, delete records and commit offsets, while a leader,
- * its followers and the controller may run different versions. Transactions, KIP-848 groups and share groups are
- * advertised only while every process supports them. At the end everything acknowledged is there once and in order,
- * and no process has reported damage.
+ * its followers and the controller may run different versions. Transactions, KIP-848 groups and share groups work
+ * at every step. At the end everything acknowledged is there once and in order, and no process has reported damage.
  *
  * It starts from the newest release, or from `--from COMMIT`. `--order NAME` runs a single order.
  */
@@ -41,9 +40,9 @@ interface Order {
   readonly speaksTls?: boolean;
   /** Retention and compaction rewrite files after the steps with these indexes. */
   readonly churnsAfter?: readonly number[];
-  /** The cluster has a tiered topic and a backup, if the release supports them. */
+  /** The cluster has a tiered topic and a backup. */
   readonly usesStore?: boolean;
-  /** The cluster has schemas, a mirrored topic and a promoted topic, if the release supports them. */
+  /** The cluster has schemas, a mirrored topic and a promoted topic. */
   readonly usesMigration?: boolean;
 }
 
@@ -89,13 +88,14 @@ async function advanced(lanes: readonly Lane[]): Promise<void> {
   });
 }
 
-/** Keys and values that the released code refuses; its brokers hear of them from today's controller all the same. */
-const NEW_CONFIG = {
+/** Unusual values, which a broker of one version receives from a controller of the other. */
+const TOPIC_CONFIG = {
   "cleanup.policy": "",
   "compression.lz4.level": "12",
   "follower.replication.throttled.replicas": "0:1",
   "leader.replication.throttled.replicas": "*",
   "remote.storage.enable": "false",
+  "retention.ms": "3600000",
   "segment.index.bytes": "4",
   "segment.jitter.ms": "1000",
 };
@@ -107,10 +107,10 @@ interface Clients {
 }
 
 /** What needs every broker and the controller to understand each other. */
-async function use(clients: Clients, step: number, config: Readonly<Record<string, string>>): Promise<void> {
+async function use(clients: Clients, step: number): Promise<void> {
   const { admin, deleter } = clients;
   const made = `made-${step}`;
-  const configEntries = Object.entries(config).map(([name, value]) => ({ name, value }));
+  const configEntries = Object.entries(TOPIC_CONFIG).map(([name, value]) => ({ name, value }));
   await admin.createTopics({ waitForLeaders: true, topics: [{ topic: made, replicationFactor: 3, configEntries }] });
   if (step > 0) await admin.deleteTopics({ topics: [`made-${step - 1}`] });
   const partitions = [{ partition: 0, offset: String(step + 1) }];
@@ -153,15 +153,13 @@ async function expectTlsAlone(cluster: RollingCluster): Promise<void> {
   });
 }
 
-/** What `14566eb` lacks, and `2a462ab` has. */
 const FEATURES = ["transaction.version", "group.version", "share.version"];
-/** Where a share group begins, set when the first upgrade is complete. */
+/** Where a share group begins, set in the first step. */
 const SHARES_FROM = 7;
 
-/** A released broker would misread them, and a released controller does not say who knows them. */
-const expectFeature = (cluster: RollingCluster, feature: string, isServed: boolean): Promise<true> =>
-  until(`clients are told ${isServed ? "of" : "nothing of"} ${feature}`, async () =>
-    (await cluster.toldFeatures()).every((told) => told.includes(feature) === isServed),
+const expectFeatures = (cluster: RollingCluster): Promise<true> =>
+  until("every broker advertises all features", async () =>
+    (await cluster.toldFeatures()).every((told) => FEATURES.every((feature) => told.includes(feature))),
   );
 
 /** A consumer group of KIP-848 over a whole upgrade: it has its partitions, and goes on where it was. */
@@ -171,7 +169,7 @@ async function expectGroup(admin: Admin, member: GroupMember, offset: number): P
   await expectOffset(admin, "modern", offset);
 }
 
-/** What a share group has done outlasts released brokers that know nothing of it. */
+/** A share group keeps its start offset, whichever version has its coordinator. */
 async function expectShares(shares: IdleShareGroup, isFirst: boolean): Promise<void> {
   if (isFirst) await until("the share group has begun", () => shares.begin(SHARES_FROM));
   await until("the share group is where it was", async () => (await shares.start()) === SHARES_FROM);
@@ -212,16 +210,6 @@ async function expectTransactions(kafka: Kafka, cluster: RollingCluster, step: n
   });
 }
 
-/** After the first transaction, the controller rejects brokers that would misread it. */
-async function expectNoWayBack(kafka: Kafka, cluster: RollingCluster, step: number): Promise<void> {
-  await expectTransactions(kafka, cluster, step);
-  const refusal = await cluster.replace(2, "the released").then(() => "none", String);
-  // The released broker prints the reason of today's controller.
-  const reason = "without transaction support";
-  check("why a released broker cannot come back", refusal.includes(reason) ? reason : refusal, reason);
-  await cluster.replace(2, "today's");
-}
-
 /** Every acknowledged record is there once and in order, and the changes of the last step apply. */
 async function expectFinalState(
   { cluster, admin, lanes }: { cluster: RollingCluster; admin: Admin; lanes: readonly Lane[] },
@@ -237,24 +225,22 @@ async function expectFinalState(
   check("damage that was reported", cluster.damageLines, []);
 }
 
-const configOf = ({ steps, churnsAfter = [] }: Order, hasStore: boolean): Record<string, string> => ({
+const configOf = ({ steps, churnsAfter = [], usesStore = false }: Order): Record<string, string> => ({
   // Today's `up` adopts a cluster without its resource file, so that cluster must have the default config.
   ...(steps.some(([who]) => who === "supervisor") ? {} : GROUP_CONFIG),
-  ...(hasStore ? STORE_CONFIG : {}),
+  ...(usesStore ? STORE_CONFIG : {}),
   ...(churnsAfter.length > 0 ? CHURN_CONFIG : {}),
 });
 
 async function roll(released: string, options: Order): Promise<number> {
   const { steps: order, speaksTls = false, churnsAfter = [], usesStore = false, usesMigration = false } = options;
-  const hasStore = usesStore && supportsStore(released);
-  const hasRegistry = usesMigration && supportsMigration(released);
   const cluster = new RollingCluster(released, { speaksTls });
   const onExit = (): void => {
     for (const exit of cluster.exits) process.stdout.write(`roll: ${exit}\n`);
     cluster.dispose();
   };
   process.once("exit", onExit);
-  await cluster.start(configOf(options, hasStore), { hasStore, hasRegistry });
+  await cluster.start(configOf(options), { hasStore: usesStore, hasRegistry: usesMigration });
   const { bootstrap } = cluster;
   const kafka = new Kafka({ brokers: bootstrap.split(","), logLevel: logLevel.NOTHING, retry: RETRY });
   const admin = kafka.admin();
@@ -262,17 +248,14 @@ async function roll(released: string, options: Order): Promise<number> {
   for (const one of [admin, deleter]) await one.connect();
   await admin.createTopics({ topics: [{ topic: TOPIC, numPartitions: LANES.length, replicationFactor: 3 }] });
   await until("the topic is whole", () => cluster.isWhole());
-  const tiered = hasStore ? await startTieredLoad(admin, cluster) : null;
-  const migration = hasRegistry ? new MigrationLoad(cluster, kafka) : null;
+  const tiered = usesStore ? await startTieredLoad(admin, cluster) : null;
+  const migration = usesMigration ? new MigrationLoad(cluster, kafka) : null;
   await migration?.start();
   const lanes = LANES.map((partition) => new Lane(patientProducer(bootstrap), { topic: TOPIC, partition }));
   for (const lane of lanes) await lane.start();
   await advanced(lanes);
   const member = new GroupMember({ bootstrap, group: "modern", topic: TOPIC });
   const shares = new IdleShareGroup({ bootstrap, groupId: "shared", topic: TOPIC });
-  let groupOffset: number | null = null;
-  const releasedFeatures = (await cluster.toldFeatures()).flat();
-  const hasAllFeatures = FEATURES.every((feature) => releasedFeatures.includes(feature));
   const todays = new Set<Step[0]>();
   for (const [step, [who, by, signal]] of order.entries()) {
     if (who === "supervisor") await cluster.adopt();
@@ -280,27 +263,19 @@ async function roll(released: string, options: Order): Promise<number> {
     if (by === "today's") todays.add(who);
     else todays.delete(who);
     const isUpgraded = EVERYBODY.every((one) => todays.has(one));
-    const hasGroups = hasAllFeatures || isUpgraded;
-    for (const feature of FEATURES) await expectFeature(cluster, feature, hasGroups);
-    const config = hasAllFeatures || todays.has("controller") ? NEW_CONFIG : {};
-    await use({ admin, deleter }, step, { "retention.ms": "3600000", ...config });
+    await expectFeatures(cluster);
+    await use({ admin, deleter }, step);
     // These are independent, and mostly wait: for a coordinator, a rebalance or an fsync.
     await Promise.all([
       expectClassicGroup(kafka, admin, step),
-      hasAllFeatures ? expectTransactions(kafka, cluster, step) : null,
+      expectTransactions(kafka, cluster, step),
       migration?.step({ mayPromote: isUpgraded }),
     ]);
-    if (hasGroups) {
-      await expectShares(shares, groupOffset === null);
-      groupOffset = step;
-      await expectGroup(admin, member, groupOffset);
-    } else if (groupOffset !== null) await expectOffset(admin, "modern", groupOffset);
+    await expectShares(shares, step === 0);
+    await expectGroup(admin, member, step);
     if (churnsAfter.includes(step)) await churn(kafka, cluster);
     await advanced(lanes);
   }
-  // Where the others speak TLS alone, a released broker does not get as far as the controller's reason.
-  const isUpgraded = EVERYBODY.every((one) => todays.has(one));
-  if (isUpgraded && !speaksTls && !hasAllFeatures) await expectNoWayBack(kafka, cluster, order.length - 1);
   if (speaksTls) {
     await expectTlsAlone(cluster);
     await advanced(lanes);

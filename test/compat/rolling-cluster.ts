@@ -20,10 +20,6 @@ import { customResource } from "../harness/custom-resource.ts";
 import { root } from "../harness/root.ts";
 import { clientAt } from "./group-member.ts";
 
-const FORMER_PLACES: Readonly<Record<string, string>> = {
-  "cli/main.ts": "operator/cli/main.ts",
-  "controller/main.ts": "operator/controller-main.ts",
-};
 const START_MS_MAX = 180_000;
 const LAST_LINES_MAX = 10;
 /** Log lines of one of today's processes that has found damage. */
@@ -67,7 +63,7 @@ export class RollingCluster {
       args.push("-f", file);
     }
     const node = path.join(this.#released, "node_modules/.bin/node");
-    const command = { file: node, args: [this.#releasedProgram("cli/main.ts")] };
+    const command = { file: node, args: [path.join(this.#released, "cli/main.ts")] };
     const up = new Run(args, { command, cwd: this.#released });
     this.#supervisor = up.process;
     try {
@@ -76,12 +72,6 @@ export class RollingCluster {
       this.#started = this.#clusterFile();
       up.process.kill("SIGKILL");
     }
-  }
-
-  /** `14566eb` has some programs elsewhere. */
-  #releasedProgram(program: string): string {
-    const file = path.join(this.#released, program);
-    return existsSync(file) ? file : path.join(this.#released, FORMER_PLACES[program] ?? program);
   }
 
   #clusterFile(): ClusterFile {
@@ -160,7 +150,7 @@ export class RollingCluster {
     await until(`${who} has stopped`, () => !isAlive(pid));
     const name = typeof who === "number" ? `${by} broker ${who}` : `${by} ${who}`;
     const [program, options] = who === "controller" ? ["controller/main.ts", who] : ["broker/main.ts", `broker-${who}`];
-    const file = by === "today's" ? path.join(root, program) : this.#releasedProgram(program);
+    const file = path.join(by === "today's" ? root : this.#released, program);
     const args = [...NODE_FLAGS, file, this.#optionsOf(options, by)];
     const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
     let lastLines: string[] = [];

@@ -12,9 +12,6 @@ const CONFIG = { "remote.storage.enable": "true", "internal.segment.bytes": "655
 
 export const STORE_CONFIG = { "remote.log.manager.task.interval.ms": "500", "log.retention.check.interval.ms": "500" };
 
-/** Tiered storage and backup were released together. */
-export const supportsStore = (released: string): boolean => existsSync(path.join(released, "broker/backup"));
-
 /** Starts writing to a tiered topic, so that both versions continue each other's manifests and restore points. */
 export async function startTieredLoad(admin: Admin, cluster: RollingCluster): Promise<Lane> {
   const configEntries = Object.entries(CONFIG).map(([name, value]) => ({ name, value }));

@@ -70,7 +70,7 @@ export const coveredPaths: Readonly<Record<string, readonly string[]>> = {
     ...COORDINATORS,
     ...within("broker", "backup control registry remote replication/mirror replication/transport"),
     ...within("controller", "demotion machine sessions store"),
-    ...within("operator", "adapters reconcilers/cluster/listeners"),
+    "operator/adapters/",
     "common/contract/",
   ],
   clients: [...KAFKA_APIS, ...COORDINATORS],

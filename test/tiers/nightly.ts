@@ -98,7 +98,7 @@ const fixedParts: readonly Suite[] = [
     needs: ["gcc"],
     steps: [{ target: "test", variables: { T: NIGHTLY_ONLY.join(" ") } }],
   },
-  { name: "releases", needs: [], steps: [...RELEASES.map(rollFrom), { target: "compat-listeners" }] },
+  { name: "releases", needs: [], steps: RELEASES.map(rollFrom) },
   conformance("clients", "--clients libraries"),
   conformance("clients-secure", "--clients libraries --secure"),
   conformance("applications", "--clients applications"),

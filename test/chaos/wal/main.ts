@@ -1,13 +1,12 @@
 /*
- * node test/chaos/wal/main.ts [--seed N] [--from COMMIT] [SCENARIO...]
- * Power losses, damage and rollbacks of real brokers that use their write-ahead logs. Exit code 1 on a failure;
+ * node test/chaos/wal/main.ts [--seed N] [SCENARIO...]
+ * Power losses and damage of real brokers that use their write-ahead logs. Exit code 1 on a failure;
  * data and logs stay in .cache/chaos/ then.
  */
 import { randomInt } from "node:crypto";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
-import { releasedCheckout } from "#testing/checkout.ts";
 import { franzGo } from "../../harness/clients/installers.ts";
 import { cleanUpAtExit } from "../../harness/exit.ts";
 import { print } from "../../harness/histories/workload.ts";
@@ -16,17 +15,13 @@ import { root } from "../../harness/root.ts";
 import { tiedToThisProcess } from "../member.ts";
 import { reportDamage } from "./damage.ts";
 import { catchEarlyAcknowledgement, survivePowerLosses } from "./power-losses.ts";
-import { rollBack, rollBackToFirstRelease } from "./rollback.ts";
 import { SyncedCluster, type SyncedOptions } from "./synced-cluster.ts";
-
-const LAST_WITHOUT_WAL = "4770da8";
-const FIRST_RELEASE = "2a462ab";
 
 interface Scenario extends Omit<SyncedOptions, "directory"> {
   readonly play: (synced: SyncedCluster) => Promise<void>;
 }
 
-function scenariosOf({ seed, release }: { seed: number; release: string }): Map<string, Scenario> {
+function scenariosOf(seed: number): Map<string, Scenario> {
   const losePower = async (synced: SyncedCluster): Promise<void> => {
     const client = await franzGo();
     if (!client.ok) throw new Error(`the client needs Go: ${client.reason}`);
@@ -39,21 +34,16 @@ function scenariosOf({ seed, release }: { seed: number; release: string }): Map<
     ["injected-bug", { brokerCount: 1, preloads: ["early-acknowledgement.ts"], play: catchEarlyAcknowledgement }],
     ["three-brokers", { brokerCount: 3, play: losePower }],
     ["one-broker", { brokerCount: 1, play: losePower }],
-    ["rollback", { brokerCount: 1, play: (synced) => rollBack(synced, releasedCheckout(release)) }],
-    [
-      "first-release",
-      { brokerCount: 1, play: (synced) => rollBackToFirstRelease(synced, releasedCheckout(FIRST_RELEASE)) },
-    ],
     ["damage", { brokerCount: 1, play: reportDamage }],
   ]);
 }
 
 async function main(): Promise<void> {
-  const options = { seed: { type: "string" }, from: { type: "string", default: LAST_WITHOUT_WAL } } as const;
+  const options = { seed: { type: "string" } } as const;
   const { values, positionals } = parseArgs({ options, allowPositionals: true });
   const seed = Number(values.seed ?? randomInt(2 ** 31));
   if (!Number.isSafeInteger(seed)) throw new Error("SEED must be an integer");
-  const scenarios = scenariosOf({ seed, release: values.from });
+  const scenarios = scenariosOf(seed);
   const all = [...scenarios.keys()];
   if (!positionals.every((name) => scenarios.has(name))) throw new Error(`S must be among ${all.join(", ")}`);
 
