@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "#testing/until.ts";
 import { CONFIG, LIVENESS } from "../../harness/histories/workload.ts";
 import type { Command } from "../../harness/program.ts";
+import { root } from "../../harness/root.ts";
 import { makeTopic } from "../../harness/systems/system.ts";
 import { ChaosCluster } from "../cluster.ts";
 import type { Member } from "../member.ts";
@@ -21,6 +22,15 @@ export interface SyncedOptions {
   readonly brokerCount: number;
   /** Further modules of this directory that the brokers load. */
   readonly preloads?: readonly string[];
+  /** The directory of the code that the cluster starts with. Default: this checkout. */
+  readonly checkout?: string;
+}
+
+/** The last two arguments of a member are its program and its options. */
+function commandOf({ options: { command } }: Member, code: { checkout: string; preloads: readonly string[] }): Command {
+  const imports = code.preloads.flatMap((name) => ["--import", path.join(import.meta.dirname, name)]);
+  const program = path.join(code.checkout, path.relative(root, command.args.at(-2)!));
+  return { ...command, args: command.args.toSpliced(-2, 1, ...imports, program) };
 }
 
 /** A cluster whose producers keep so many synced partitions busy that the brokers use their write-ahead logs. */
@@ -31,14 +41,13 @@ export class SyncedCluster {
 
   /** Runs `scenario` on a new cluster, and kills the cluster afterwards. */
   static async run(options: SyncedOptions, scenario: (synced: SyncedCluster) => Promise<void>): Promise<void> {
-    const { directory, brokerCount, preloads = [] } = options;
+    const { directory, brokerCount, preloads = [], checkout = root } = options;
     mkdirSync(directory);
     const config = { ...CONFIG, "offsets.topic.replication.factor": String(brokerCount) };
     const cluster = await ChaosCluster.create({ directory, brokerCount, islands: null, store: null, config });
     const synced = new SyncedCluster(cluster, ["small-volume.ts", ...preloads]);
     const play = async (): Promise<void> => {
-      cluster.controller.start();
-      await synced.startBrokers();
+      await synced.start(checkout);
       await synced.createTopic(BUSY_TOPIC, BUSY_PARTITIONS);
       await scenario(synced);
     };
@@ -61,15 +70,16 @@ export class SyncedCluster {
     return makeTopic(addresses[0]!, { name, partitions, replicas: addresses.length, config });
   }
 
-  async startBrokers(): Promise<void> {
-    for (const broker of this.cluster.brokers) broker.start(this.#commandOf(broker));
-    await this.cluster.untilHealthy();
+  /** Starts the controller and the brokers with the code in the directory `checkout`. */
+  async start(checkout: string): Promise<void> {
+    const { controller } = this.cluster;
+    controller.start(commandOf(controller, { checkout, preloads: [] }));
+    await this.startBrokers(checkout);
   }
 
-  /** The last two arguments are the program and its options. */
-  #commandOf({ options: { command } }: Member): Command {
-    const imports = this.#preloads.flatMap((name) => ["--import", path.join(import.meta.dirname, name)]);
-    return { ...command, args: command.args.toSpliced(-2, 0, ...imports) };
+  async startBrokers(checkout = root): Promise<void> {
+    for (const broker of this.cluster.brokers) broker.start(commandOf(broker, { checkout, preloads: this.#preloads }));
+    await this.cluster.untilHealthy();
   }
 
   /** The load must be running. */
