@@ -1,4 +1,6 @@
+import { assert } from "#base/assert.ts";
 import { type Clock, every, type Timer } from "#base/clock.ts";
+import { DONE } from "#base/empty.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import type { WaitMeter } from "#base/wait-meter.ts";
 import { partitionOfFolder } from "../directory/checkpoint-format.ts";
@@ -12,6 +14,7 @@ import type { WalLimits } from "./wal-limits.ts";
 import type { LinkedLog, LinkHost } from "./wal-link.ts";
 import type { WalFile } from "./wal-listing.ts";
 import { type RecoveryHost, WalRecovery } from "./wal-recovery.ts";
+import { assertTransition, type WalState } from "./wal-state.ts";
 
 /** A ring takes at most this part of its volume. */
 const VOLUME_SHARE_MAX = 1 / 16;
@@ -43,15 +46,16 @@ export class WriteAheadLog implements LinkHost {
   /** See WalLimits.heldBytesMax. */
   heldBytes = 0;
   readonly #host: WalHost;
-  /** Null unless the broker is running. */
+  #state: WalState = "new";
+  /** The work that the state stands for: a ring's life from its creation to its deletion, a cleaning, or a close. */
+  #work: Promise<void> = DONE;
+  /** Null until the start. */
   #options: WalOptions | null = null;
   #ring: Ring | null = null;
   readonly #members = new Set<RingMember>();
   #nextMemberId = 1;
-  /** The life of one ring, from its creation to its deletion, or a retry of that; otherwise null. Never rejects. */
-  #life: Promise<void> | null = null;
   #busy = { sinceMs: 0, writes: 0 };
-  /** After a failure, no ring is created for a while. */
+  /** After a failure, the state stays `idle` until this time. */
   #restUntilMs = Number.NEGATIVE_INFINITY;
   #space = { isShort: false, spareBytes: Number.POSITIVE_INFINITY };
 
@@ -68,22 +72,47 @@ export class WriteAheadLog implements LinkHost {
   }
 
   start(options: WalOptions): void {
+    assert(this.#state === "new", "the write-ahead log starts once");
     this.#options = options;
+    this.#enter("idle");
   }
 
   /** The logs have closed. Only those that have failed keep live entries. */
-  async close(): Promise<void> {
-    this.#options = null;
+  close(): Promise<void> {
+    if (this.#state === "closing") return this.#work;
+    this.#enter("closing");
     this.#stopRing();
-    await this.#life;
+    this.#work = this.#closeAfter(this.#work);
+    return this.#work;
+  }
+
+  async #closeAfter(work: Promise<void>): Promise<void> {
+    await work;
     if (this.recovery.hasUnused) await this.#retryDeletion();
+    this.#enter("closed");
+  }
+
+  #enter(state: WalState): void {
+    assertTransition({ from: this.#state, to: state });
+    if (state === "idle" || state === "closed") {
+      assert(this.#ring === null && this.#members.size === 0, "a ring and its members end with the ring's life");
+    }
+    this.#state = state;
+  }
+
+  /** @param work  never rejects. */
+  #begin(state: "creating" | "cleaning", work: () => Promise<void>): void {
+    this.#enter(state);
+    this.#work = work().then(() => {
+      if (this.#state !== "closing") this.#enter("idle");
+    });
   }
 
   /** `spareBytes` can be used before producers are throttled. */
   onSpaceChecked(space: { isShort: boolean; spareBytes: number }): void {
     this.#space = space;
-    const isIdle = this.#options !== null && this.#life === null && this.#host.clock.monotonic() >= this.#restUntilMs;
-    if (isIdle && this.recovery.hasUnused) this.#life = this.#retryDeletion().finally(() => (this.#life = null));
+    const mayBegin = this.#state === "idle" && this.#host.clock.monotonic() >= this.#restUntilMs;
+    if (mayBegin && this.recovery.hasUnused) this.#begin("cleaning", () => this.#retryDeletion());
   }
 
   /** A file that an error has left takes space, and may hold deleted records. */
@@ -98,11 +127,11 @@ export class WriteAheadLog implements LinkHost {
   onDirectWrite(sizeBytes: number, awaitedSyncs: number): boolean {
     const { entryBytesMax, busyLogsMin, busyWritesMin } = this.limits;
     if (sizeBytes > entryBytesMax) return false;
-    if (this.#life !== null || awaitedSyncs < busyLogsMin) return this.#ring?.isStopped === false;
+    if (this.#state !== "idle" || awaitedSyncs < busyLogsMin) return this.#state === "active";
     const nowMs = this.#host.clock.monotonic();
     if (nowMs - this.#busy.sinceMs > BUSY_WINDOW_MS) this.#busy = { sinceMs: nowMs, writes: 0 };
     if (++this.#busy.writes >= busyWritesMin && nowMs >= this.#restUntilMs && this.#isAllowed) {
-      this.#life = this.#live().finally(() => (this.#life = null));
+      this.#begin("creating", () => this.#live());
     }
     return false;
   }
@@ -112,8 +141,9 @@ export class WriteAheadLog implements LinkHost {
   }
 
   join({ path: folder, topicId }: LinkedLog["folder"], log: MemberLog): RingMember | null {
+    if (this.#state !== "active") return null;
     const ring = this.#ring;
-    if (ring === null || ring.isStopped) return null;
+    assert(ring !== null && !ring.isStopped, "an active write-ahead log has a ring that takes entries");
     const partition = partitionOfFolder(folder);
     const member = new RingMember(ring, { id: this.#nextMemberId++, folder, topicId, partition }, log);
     ring.listed.members.set(member.id, member.listed);
@@ -137,7 +167,7 @@ export class WriteAheadLog implements LinkHost {
     if (await unlessFull(listing.saveEndsOf(folder))) return;
     // A full disk must still admit truncation and deletion. The ring's space makes room for the checkpoint.
     this.#rest();
-    await this.#life;
+    await this.#work;
     await listing.saveEndsOf(folder);
   }
 
@@ -179,7 +209,8 @@ export class WriteAheadLog implements LinkHost {
     }
     const id = this.#host.newFileId();
     const listed: WalFile = { id, sizeBytes, firstSequence: 1, lastSequence: 0, members: new Map() };
-    const file = await createRingFile(disk, listed, () => this.#options === null).catch(async (error: unknown) => {
+    const isCancelled = (): boolean => this.#state !== "creating";
+    const file = await createRingFile(disk, listed, isCancelled).catch(async (error: unknown) => {
       await removeWalFile(disk, id);
       throw error;
     });
@@ -194,8 +225,11 @@ export class WriteAheadLog implements LinkHost {
     listing.files.add(listed);
     this.recovery.inUse = listed;
     this.#ring = ring;
-    if (this.#options === null || clock.monotonic() < this.#restUntilMs) ring.stop();
-    else logger.info("created a write-ahead log for the synced partitions", { sizeBytes });
+    if (isCancelled()) ring.stop();
+    else {
+      this.#enter("active");
+      logger.info("created a write-ahead log for the synced partitions", { sizeBytes });
+    }
     return ring;
   }
 
@@ -214,6 +248,7 @@ export class WriteAheadLog implements LinkHost {
   async #reclaim(ring: Ring): Promise<void> {
     const place = ring.head;
     await this.#syncOrEvacuate(ring);
+    assert(place.sequence >= ring.listed.firstSequence, "an entry that has ended never becomes live again");
     ring.listed.firstSequence = place.sequence;
     await this.#host.listing.save();
     ring.reuseBefore(place);
@@ -231,12 +266,14 @@ export class WriteAheadLog implements LinkHost {
   }
 
   #stopRing(): void {
+    if (this.#state === "creating" || this.#state === "active") this.#enter("stopping");
     this.#ring?.stop();
     for (const { log } of this.#members) log.onRingStopped();
   }
 
   /** If the entries of a failed log cannot be moved, the file stays listed until that log is recovered. */
   async #deleteRing(ring: Ring): Promise<void> {
+    assert(this.#state === "stopping" || this.#state === "closing", "a ring is stopped before it is deleted");
     try {
       await ring.close();
     } finally {
