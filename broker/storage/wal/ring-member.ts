@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { FIRST_OFFSET, type Offset } from "#base/ids.ts";
 import type { WalMember } from "../directory/stored-wal.ts";
 import { encodeLogName, type SegmentWrite, type WalSegment } from "./commit-format.ts";
@@ -50,6 +51,7 @@ export class RingMember implements RingWriter {
   /** False if the write must be synced in its segment. */
   stage(write: SegmentWrite): boolean {
     if (this.state !== "writing" || !this.ring.stage(this, write)) return false;
+    assert(write.endOffset > this.stagedEnd, "the live entries of a log are in the order of their offsets");
     this.stagedEnd = write.endOffset;
     this.#segments.set(write.segment, this.ring.head.sequence);
     return true;

@@ -125,6 +125,7 @@ export class Ring {
   /** The segments of all commits before `place` are synced, and the checkpoint says so durably. */
   reuseBefore(place: RingPlace): void {
     assert(place.sequence <= this.listed.firstSequence, "space is reused only after its entries have ended");
+    assert(this.#tailBytes <= place.bytes && place.bytes <= this.#head.bytes, "the tail moves towards the head");
     this.#tailBytes = place.bytes;
   }
 
@@ -184,6 +185,7 @@ export class Ring {
     if (skippedBytes > 0) await this.#file.write([new Uint8Array(skippedBytes)], this.listed.sizeBytes - skippedBytes);
     if (this.#file.writeNow?.(chunks, position) !== true) await this.#file.write(chunks, position);
     await this.#file.sync(URGENT);
+    assert(sequence === this.listed.lastSequence + 1, "commits become durable in order, without a gap");
     this.listed.lastSequence = sequence;
     const { writers, endOffsets } = batch;
     // If the entries have ended meanwhile, a truncation may have given their offsets to other records.
