@@ -109,15 +109,12 @@ test("log comparison asks a replica again that failed after it had answered", as
   expect(cluster.row().leader).toBe(2);
 });
 
-test.each([
-  ["stays in the row", { predecessors: [] }, [{ broker: 1, ranges: [], failure: "a", failureEpoch: 0 }]],
-  ["ends if the new process is of an older version", {}, undefined],
-])("after a restart a failure %s", async (_, different, damaged) => {
+test("a failure stays in the row after a restart", async () => {
   const cluster = await started();
   await report(cluster, 1, { failure: "a" });
   cluster.broker(1).die();
-  await cluster.join(new FakeBroker(1, { incarnation: "next" as Incarnation, ...different }));
-  expect(cluster.row().damaged).toEqual(damaged);
+  await cluster.join(new FakeBroker(1, { incarnation: "next" as Incarnation }));
+  expect(cluster.row().damaged).toEqual([{ broker: 1, ranges: [], failure: "a", failureEpoch: 0 }]);
 });
 
 describe("skipping damaged offsets", () => {

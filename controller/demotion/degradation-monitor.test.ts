@@ -178,7 +178,7 @@ describe("the verdict", () => {
   test("only names the broker while demotion is off, or a broker is too old", async () => {
     const off = await DegradedCluster.started(3, { "broker.demotion.enable": "false" });
     const mixed = await DegradedCluster.started();
-    await mixed.join(new FakeBroker(4));
+    await mixed.join(new FakeBroker(4, { abilities: [] }));
     for (const cluster of [off, mixed]) await cluster.report({ 1: SLOW_DISK }, 6000);
     expect([off, mixed].map(suspectsOf)).toEqual([["1 Disabled"], ["1 UpgradeRequired"]]);
     expect([...off.demotedIds, ...mixed.demotedIds]).toEqual([]);

@@ -202,7 +202,7 @@ describe("a requested demotion", () => {
     await cluster.demote(1);
     await cluster.pass(5000);
     expect(cluster.demotedIds).toEqual([1]);
-    await cluster.join(new FakeBroker(4));
+    await cluster.join(new FakeBroker(4, { abilities: [] }));
     expect(await cluster.demote(2)).toMatchObject({ errorCode: kafkaErrors.UNSUPPORTED_VERSION });
     expect(cluster.demotedIds).toEqual([]);
   });

@@ -33,7 +33,7 @@ class Machine {
 test("there are no transactions while a broker of an earlier version is in the cluster, dead or alive", () => {
   const machine = new Machine();
   machine.register(1, NEW);
-  machine.register(2, {});
+  machine.register(2, { abilities: [] });
   expect(problemOfTransactions(machine.state, TRANSACTIONS_TOPIC)?.errorMessage).toContain("Broker 2");
   expect(problemOfTransactions(machine.state, "orders")).toBeNull();
   machine.register(2, { ...NEW, incarnation: "2b" as Incarnation });
@@ -44,14 +44,14 @@ test("once there are some, no broker of an earlier version joins", () => {
   const machine = new Machine();
   machine.register(1, NEW);
   machine.state = apply(machine.state, [{ kind: "topic", row: topic }], FIRST_VERSION);
-  expect(machine.register(2, {})).toMatchObject({ kind: "registrationRefused", code: "WRONG_VERSION" });
+  expect(machine.register(2, { abilities: [] })).toMatchObject({ kind: "registrationRefused", code: "WRONG_VERSION" });
   expect(machine.register(2, NEW)).toMatchObject({ kind: "registered" });
 });
 
 test("an older controller does not keep what brokers can do: the same process says it again to the next one", () => {
   const machine = new Machine();
-  machine.register(1, {});
-  expect(machine.told).toEqual([undefined]);
+  machine.register(1, { abilities: [] });
+  expect(machine.told).toEqual([[]]);
   const epoch = machine.register(1, NEW);
   expect(epoch).toEqual(machine.register(1, NEW));
   expect(machine.told).toEqual([[TRANSACTIONS]]);

@@ -48,23 +48,16 @@ describe("the removal of a replica", () => {
     return cluster;
   }
 
-  async function reportSynced(cluster: TestCluster, row: PartitionRow): Promise<void> {
-    const { topicId, partition, leaderEpoch, partitionEpoch: syncedEpoch } = row;
-    const partitions = [{ topicId, partition, leaderEpoch, missing: [], syncedEpoch }];
-    cluster.broker(row.leader).say({ type: "copyProgress", partitions });
-    await cluster.pass(20);
-  }
-
   test.each([[[1, 3]], [[3, 2]], [[1]]])("waits until the leader reports that %j have synced", async (target) => {
     const cluster = await withAbilities();
     const outdated = cluster.row();
     await reassign(cluster, target);
     await inSync(cluster, [...cluster.row().replicas]);
     await cluster.pass(2000);
-    await reportSynced(cluster, outdated);
+    await cluster.reportSynced(outdated);
     const waiting = cluster.row();
     expect(waiting).toMatchObject({ leader: target[0], removed: [] });
-    await reportSynced(cluster, waiting);
+    await cluster.reportSynced(waiting);
     const leaderEpoch = waiting.leaderEpoch + 1;
     expect(cluster.row()).toMatchObject({ replicas: target, removed: waiting.removing, leaderEpoch });
   });
@@ -75,7 +68,7 @@ describe("the removal of a replica", () => {
     await reassign(cluster, [1, 2]);
     await cluster.pass(2000);
     expect(cluster.row()).toMatchObject({ removed: [3], awaitsSync: true });
-    await reportSynced(cluster, cluster.row());
+    await cluster.reportSynced();
     expect(cluster.row()).not.toHaveProperty("awaitsSync");
   });
 
@@ -85,7 +78,7 @@ describe("the removal of a replica", () => {
     await reassign(cluster, [1, 3]);
     await reassign(cluster, [1, 2]);
     await cluster.pass(2000);
-    await reportSynced(cluster, cluster.row());
+    await cluster.reportSynced();
     await inSync(cluster, [1]);
     expect(cluster.row()).not.toHaveProperty("awaitsSync");
     return cluster;
@@ -95,7 +88,7 @@ describe("the removal of a replica", () => {
     const cluster = await withSpareCopy();
     await inSync(cluster, [1, 2]);
     expect(cluster.row().awaitsSync).toBe(true);
-    await reportSynced(cluster, cluster.row());
+    await cluster.reportSynced();
     expect(cluster.row()).not.toHaveProperty("awaitsSync");
   });
 
@@ -105,7 +98,7 @@ describe("the removal of a replica", () => {
     const resources = [{ kind: "topic", name: "t", changes }] as const;
     await cluster.admin({ kind: "alterConfigs", resources, validateOnly: false });
     const short = cluster.row();
-    await reportSynced(cluster, short);
+    await cluster.reportSynced(short);
     expect(cluster.row()).toMatchObject({ awaitsSync: true, minIsr: 2, partitionEpoch: short.partitionEpoch });
   });
 
@@ -124,6 +117,7 @@ describe("a reassignment", () => {
     expect(cluster.row()).toMatchObject({ replicas: ids(4, 2, 3, 1), adding: ids(4), removing: ids(1), leader: 1 });
     await inSync(cluster, [1, 2, 3, 4]);
     await cluster.pass(600);
+    await cluster.reportSynced();
     const row = cluster.row();
     expect(row).toMatchObject({ replicas: ids(4, 2, 3), adding: [], removing: [], leader: 4, removed: ids(1) });
     const asked = cluster.broker(1).received.filter((message) => message.type === "handOver");
@@ -142,6 +136,7 @@ describe("a reassignment", () => {
     expect(cluster.row()).toMatchObject({ leader: 1, removing: ids(1) });
     cluster.broker(1).isObliging = true;
     await cluster.pass(5000);
+    await cluster.reportSynced();
     expect(cluster.row()).toMatchObject({ leader: 2, removing: [], removed: ids(1) });
   });
 
@@ -156,6 +151,7 @@ describe("a reassignment", () => {
     await cluster.pass(100);
     await inSync(cluster, [1, 2, 3]);
     await cluster.pass(1000);
+    await cluster.reportSynced();
     expect(cluster.row()).toMatchObject({ leader: 2, replicas: ids(2, 3), removed: ids(1) });
   });
 
@@ -166,6 +162,7 @@ describe("a reassignment", () => {
     await inSync(cluster, [1, 2, 3]);
     cluster.broker(1).die();
     await cluster.pass(1500);
+    await cluster.reportSynced();
     expect(cluster.row()).toMatchObject({ leader: 2, replicas: ids(2, 3), removed: ids(1), isr: ids(2, 3) });
   });
 
@@ -224,6 +221,7 @@ describe("a broker that is drained", () => {
     for (let partition = 0; partition < 12; partition++) {
       await cluster.pass(600);
       await inSync(cluster, [1, 2, 3], partition);
+      await cluster.reportSynced(cluster.row(partition));
       confirm(cluster, 2, cluster.row(partition));
     }
     await cluster.pass(100);
@@ -291,6 +289,8 @@ test("a rebalance runs to its end after one request, and skips excluded topics",
     const moving = cluster.controller.view().reassignments();
     expect(moving.map(({ topic, cause }) => [topic, cause])).toEqual(Array(count).fill(["t", "rebalance"]));
     for (const { partition } of moving) await inSync(cluster, [1, 2], partition);
+    await cluster.pass(1000);
+    for (const { partition } of moving) await cluster.reportSynced(cluster.row(partition));
     await cluster.pass(1000);
   }
   expect(await cluster.admin({ kind: "rebalance" })).toMatchObject({ remaining: 0 });

@@ -55,6 +55,7 @@ describe("the throttle of a reassignment", () => {
     const isr = [1, 2, 3].map((broker) => ({ broker, brokerEpoch: cluster.broker(broker).registered!.brokerEpoch }));
     cluster.broker(1).propose(cluster.row(), isr);
     await cluster.pass(1000);
+    await cluster.reportSynced();
     expect(cluster.row().replicas).toEqual([1, 3]);
     expect(cluster.row()).not.toHaveProperty("moveThrottle");
   });

@@ -1,6 +1,5 @@
 import { expect, test } from "@jest/globals";
 import type { Incarnation, StorageId } from "#base/ids.ts";
-import { ABILITIES } from "#contract/abilities.ts";
 import type { Registration } from "#contract/control.ts";
 import { FakeBroker, TestCluster } from "../testing/cluster.ts";
 
@@ -10,7 +9,7 @@ const LIMITS = { "log.comparison.timeout.ms": "3000", "log.comparison.loss.timeo
 async function afterOutage(config = {}): Promise<TestCluster> {
   const cluster = new TestCluster({ config: { ...LIMITS, ...config } });
   await cluster.start(0);
-  for (const id of [1, 2, 3]) await cluster.join(new FakeBroker(id, { abilities: ABILITIES }));
+  for (const id of [1, 2, 3]) await cluster.join(new FakeBroker(id));
   await cluster.createTopic("t", [[1, 2, 3]], { "min.insync.replicas": "2" });
   for (const id of [3, 2, 1]) {
     cluster.broker(id).die();
@@ -25,7 +24,7 @@ async function restart(cluster: TestCluster, id: number, options: Partial<Regist
   const { bootId = "boot-1", storageId, predecessors, ...tail } = options;
   const disk = { bootId, ...(storageId && { storageId }), ...(predecessors && { predecessors }) };
   const incarnation = `${id}-${cluster.brokers.length}` as Incarnation;
-  const broker = await cluster.join(new FakeBroker(id, { abilities: ABILITIES, incarnation, ...disk }));
+  const broker = await cluster.join(new FakeBroker(id, { incarnation, ...disk }));
   const { query, partitions } = broker.received.findLast((message) => message.type === "queryLogEnds")!;
   broker.say({ type: "logEnds", query, ends: [{ ...partitions[0], lastEpoch: 0, logEnd: 10, ...tail }] });
   await cluster.pass(50);
@@ -58,7 +57,7 @@ test("the wait starts with the first candidate's response, and a crash loop does
 
 test("a replica outside the last ISR is awaited if a member has returned with an empty disk", async () => {
   const cluster = await afterOutage();
-  const replaced = { abilities: ABILITIES, incarnation: "2b" as Incarnation, storageId: "new" as StorageId };
+  const replaced = { incarnation: "2b" as Incarnation, storageId: "new" as StorageId };
   await cluster.join(Object.assign(new FakeBroker(2, replaced), { logEnd: 0 }));
   await restart(cluster, 1, {});
   expect(waitOf(cluster)).toEqual(["UncleanShutdown", [3]]);
@@ -265,7 +264,7 @@ test.each(WAYS_TO_END_A_WAIT)("after a failover, %s waits for a registered repli
   // Brokers 1 and 3 register, and the controller fails before they report their logs.
   for (const id of [1, 3]) {
     const incarnation = `${id}b` as Incarnation;
-    await cluster.join(new FakeBroker(id, { abilities: ABILITIES, incarnation, bootId: "boot-2" }));
+    await cluster.join(new FakeBroker(id, { incarnation, bootId: "boot-2" }));
   }
   await failOver(cluster);
   reconnect(cluster, 1, 10);
@@ -293,7 +292,7 @@ test.each(WAYS_TO_END_A_WAIT)("after a failover, %s lets a fenced broker reconne
 test("a forced election names a running replica that does not respond, which counts as absent after 30 s", async () => {
   const cluster = await afterOutage({ "log.comparison.timeout.ms": "-1" });
   await restart(cluster, 1, {});
-  await cluster.join(new FakeBroker(2, { abilities: ABILITIES, incarnation: "2b" as Incarnation }));
+  await cluster.join(new FakeBroker(2, { incarnation: "2b" as Incarnation }));
   expect(await force(cluster, () => cluster.pass(5500))).toMatchObject({
     partitions: [{ errorCode: 83, errorMessage: expect.stringContaining("broker 2 has not reported its log") }],
   });
@@ -306,7 +305,7 @@ test("a forced election names a running replica that does not respond, which cou
 test("a running replica that never responds does not block an expired wait", async () => {
   const cluster = await afterOutage();
   await restart(cluster, 1, {});
-  await cluster.join(new FakeBroker(2, { abilities: ABILITIES, incarnation: "2b" as Incarnation }));
+  await cluster.join(new FakeBroker(2, { incarnation: "2b" as Incarnation }));
   await cluster.pass(29_000);
   expect(cluster.row().leader).toBe(-1);
   await cluster.pass(1500);

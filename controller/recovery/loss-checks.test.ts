@@ -1,6 +1,5 @@
 import { expect, test } from "@jest/globals";
 import { brokerEpoch, brokerId, controllerEpoch, type Incarnation, leaderEpoch, type StorageId } from "#base/ids.ts";
-import { ABILITIES } from "#contract/abilities.ts";
 import type { Registration } from "#contract/control.ts";
 import { lossResultOf, pendingCheckOf, possibleLoss } from "#contract/loss-check.ts";
 import { packedPartitions, packPartitions, unpackPartitions } from "#contract/packed-partitions.ts";
@@ -14,7 +13,7 @@ const SAME = { lastEpoch: 0, logEnd: 10 };
 
 function restart(cluster: TestCluster, id: number, different: Partial<Registration> = {}): Promise<FakeBroker> {
   const incarnation = `${id}-${cluster.brokers.length}` as Incarnation;
-  return cluster.join(new FakeBroker(id, { abilities: ABILITIES, incarnation, ...different }));
+  return cluster.join(new FakeBroker(id, { incarnation, ...different }));
 }
 
 /** Responds to the controller's next query. */

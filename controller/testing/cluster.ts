@@ -17,7 +17,7 @@ import { streamPair } from "#ports/testing/stream-pair.ts";
 import type { LoadReport } from "#contract/load.ts";
 import type { WaitReport } from "#contract/wait-report.ts";
 import { Controller, type ControllerEnd, type ControllerOptions } from "../controller.ts";
-import { registrationOf } from "../machine/testing/registration.ts";
+import { predecessorsOf, registrationOf } from "../machine/testing/registration.ts";
 import { MemoryMetadata, MemoryStore, type StoreFaults } from "./memory-store.ts";
 
 /** Ids that differ and repeat in each run. */
@@ -28,7 +28,7 @@ function countingRandom(): Random {
 
 /** A broker's end of the control stream, and its process as probes find it. */
 export class FakeBroker {
-  readonly registration: Registration;
+  registration: Registration;
   /** All messages except cluster events. */
   readonly received: ToBroker[] = [];
   readonly events: ClusterEvent[] = [];
@@ -53,9 +53,18 @@ export class FakeBroker {
   #isRegistered = false;
   #stream: ByteStream | null = null;
   flushesBackup = true;
+  readonly #different: Partial<Registration>;
 
   constructor(id: number, different: Partial<Registration> = {}) {
     this.registration = registrationOf(id, different);
+    this.#different = different;
+  }
+
+  /** Its data directory records those of `earlier` that ran in it, unless the test has stated `predecessors`. */
+  startAfter(earlier: readonly FakeBroker[]): void {
+    const processes = earlier.map(({ registration }) => registration);
+    const predecessors = this.#different.predecessors ?? predecessorsOf(this.registration, processes);
+    this.registration = { ...this.registration, predecessors };
   }
 
   get isConnected(): boolean {
@@ -226,8 +235,14 @@ export class TestCluster {
     for (let id = 1; id <= count; id++) await this.join(new FakeBroker(id));
   }
 
-  async join(broker: FakeBroker): Promise<FakeBroker> {
+  /** Starts the broker's process, which does not connect yet. */
+  add(broker: FakeBroker): void {
+    broker.startAfter(this.brokers);
     this.brokers.push(broker);
+  }
+
+  async join(broker: FakeBroker): Promise<FakeBroker> {
+    this.add(broker);
     broker.dial(this.controller);
     await settle();
     return broker;
@@ -260,6 +275,14 @@ export class TestCluster {
     if (response.kind !== "createTopics" || response.topics[0]?.errorCode !== 0) {
       throw new Error(`the topic was not created: ${JSON.stringify(response)}`);
     }
+  }
+
+  /** The leader reports that the replicas of this row have synced their logs. */
+  async reportSynced(row: PartitionRow = this.row()): Promise<void> {
+    const { topicId, partition, leaderEpoch, partitionEpoch: syncedEpoch } = row;
+    const partitions = [{ topicId, partition, leaderEpoch, missing: [], syncedEpoch }];
+    this.broker(row.leader).say({ type: "copyProgress", partitions });
+    await this.pass(20);
   }
 
   /** As committed. */

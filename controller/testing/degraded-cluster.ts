@@ -1,5 +1,4 @@
 import { brokerId } from "#base/ids.ts";
-import { ABILITIES } from "#contract/abilities.ts";
 import type { AdminResponse } from "#contract/admin-calls.ts";
 import type { Demotion, DemotionRequest } from "#contract/demotion.ts";
 import type { WaitReport } from "#contract/wait-report.ts";
@@ -17,7 +16,7 @@ export const saturating = (peers: readonly number[], waitMs: number = 2000): Par
 });
 
 export function reportingBroker(id: number, different: Partial<FakeBroker["registration"]> = {}): FakeBroker {
-  const broker = new FakeBroker(id, { abilities: ABILITIES, ...different });
+  const broker = new FakeBroker(id, different);
   broker.waits = NO_WAITS;
   return broker;
 }

@@ -116,7 +116,7 @@ describe("an offline partition", () => {
   test("that elects one of its replicas is still below min ISR", async () => {
     const cluster = await started([1, 2]);
     await kill(cluster, 2, 1);
-    const lines = await eventsDuring(cluster, () => restart(cluster, 1));
+    const lines = await eventsDuring(cluster, () => restart(cluster, 1, { cleanStopOf: FIRST }));
     expect(lines.at(-1)).toBe("replica-available(1): elected t[0], under-min-isr t[0]");
   });
 
@@ -219,7 +219,10 @@ test("a reassignment starts, is cancelled, and completes in a drain", async () =
   const drain = () => cluster.admin({ kind: "drainBroker", broker: brokerId(3), isDraining: true });
   expect(await eventsDuring(cluster, drain, 1000)).toEqual(["drain(3)", "drain(3): reassignment-started t[0]"]);
   expect(await eventsDuring(cluster, () => propose(cluster, [1, 2, 3, 4]))).toEqual([
-    "follower-caught-up(4): isr-grew t[0], reassignment-completed t[0]",
+    "follower-caught-up(4): isr-grew t[0]",
+  ]);
+  expect(await eventsDuring(cluster, () => cluster.reportSynced())).toEqual([
+    expect.stringContaining("reassignment-completed t[0]"),
   ]);
 });
 

@@ -1,6 +1,5 @@
 import { type BrokerEpoch, type BrokerId, brokerId, partitionEpoch, partitionIndex, type TopicId } from "#base/ids.ts";
 import { getOrCreate } from "#base/maps.ts";
-import { ABILITIES } from "#contract/abilities.ts";
 import type { PartitionName, Registration } from "#contract/control.ts";
 import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -33,7 +32,7 @@ const CONFIG = { [REASSIGN_AFTER_KEY]: "0" };
 
 export const registered = (id: BrokerId, fields: Partial<Registration>): Event => ({
   kind: "brokerRegistered",
-  registration: registrationOf(id, { clusterId: CLUSTER_ID, abilities: ABILITIES, predecessors: [], ...fields }),
+  registration: registrationOf(id, { clusterId: CLUSTER_ID, ...fields }),
 });
 
 function run(before: State, event: Event): { state: State; answer: Decision["answer"] } {

@@ -20,6 +20,7 @@ export class SimulatedBrokers {
   readonly #clock: Clock;
   readonly #metadata: MemoryMetadata;
   readonly #running = new Map<number, FakeBroker>();
+  readonly #started: FakeBroker[] = [];
   /** When each replica outside the ISR began to copy. */
   #copies = new Map<string, number>();
 
@@ -50,6 +51,8 @@ export class SimulatedBrokers {
       const [incarnation, storageId] = [process.incarnation as Incarnation, process.storageId as StorageId];
       const broker = new FakeBroker(id, { incarnation, storageId, device: storageId });
       broker.logEnd = 0;
+      broker.startAfter(this.#started);
+      this.#started.push(broker);
       this.#running.set(id, broker);
     }
   }

@@ -27,7 +27,7 @@ function afterLossyElection(): Scenario {
   const scenario = withOneInSync();
   scenario.run("lost 2");
   scenario.run("register 1 life=b boot=2");
-  scenario.reportLogs("t-0", { 1: committed({ epoch: 0, end: 20 }) });
+  scenario.reportLogs("t-0", { 1: committed({ epoch: 0, end: 20 }) }, "OutOfSyncReplicaDown");
   scenario.run("register 2");
   return scenario;
 }

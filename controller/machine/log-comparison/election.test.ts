@@ -15,8 +15,9 @@ function afterPowerLoss(): Scenario {
   return scenario;
 }
 
+/** Does not wait for an absent replica that was out of sync. */
 function elect(scenario: Scenario, logs: Logs): PartitionRow {
-  scenario.reportLogs("t-0", logs);
+  scenario.reportLogs("t-0", logs, "OutOfSyncReplicaDown");
   return [...allPartitions(scenario.state)][0]!.row;
 }
 

@@ -1,4 +1,3 @@
-import { ABILITIES } from "#contract/abilities.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { apply } from "../apply.ts";
 import type { Change } from "../changes.ts";
@@ -13,7 +12,7 @@ export function stateWith(
 ): State {
   let state = stateOf(EMPTY_STORED_STATE, FIRST_VERSION, {});
   for (const id of [1, 2, 3, 4]) {
-    const registration = registrationOf(id, { abilities: ABILITIES });
+    const registration = registrationOf(id);
     state = apply(state, decide(state, { kind: "brokerRegistered", registration }).commits.flat(), FIRST_VERSION);
   }
   const brokers = Array.from(state.brokers.values(), (broker): Change => {

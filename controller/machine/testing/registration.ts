@@ -1,7 +1,8 @@
 import { brokerId, type Incarnation, type StorageId } from "#base/ids.ts";
-import { CONTRACT_VERSION, type Registration } from "#contract/control.ts";
+import { ABILITIES } from "#contract/abilities.ts";
+import { CONTRACT_VERSION, type Predecessor, type Registration } from "#contract/control.ts";
 
-/** What a broker of that id says of itself at first: in its first life, on a disk of its own, of any cluster. */
+/** The first registration of a broker of the current version, with a new data directory. */
 export const registrationOf = (id: number, different: Partial<Registration> = {}): Registration => ({
   type: "register",
   contractVersion: CONTRACT_VERSION,
@@ -16,8 +17,21 @@ export const registrationOf = (id: number, different: Partial<Registration> = {}
   device: "sda",
   mountId: "1",
   cleanStopOf: null,
+  predecessors: [],
   hasIoErrorMark: false,
   damaged: [],
   metadataVersion: null,
+  abilities: ABILITIES,
   ...different,
 });
+
+type Process = Pick<Registration, "incarnation" | "storageId" | "bootId" | "device" | "mountId">;
+
+/** What the data directory of a new process records about the broker's earlier processes. */
+export const predecessorsOf = (next: Process, earlier: readonly Process[]): Predecessor[] =>
+  earlier
+    .filter(({ incarnation, storageId }) => incarnation !== next.incarnation && storageId === next.storageId)
+    .map(({ incarnation, bootId, device, mountId }) => ({
+      incarnation,
+      hasPageCache: bootId === next.bootId && device === next.device && mountId === next.mountId,
+    }));

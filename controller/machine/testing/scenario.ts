@@ -15,7 +15,6 @@ import {
 import { runAtOnce } from "#base/time-slices.ts";
 import { DEFAULT_MOVE_OPTIONS } from "#contract/balancing.ts";
 import { describeRanges } from "#base/offset-ranges.ts";
-import { COMPARES_LOGS } from "#contract/abilities.ts";
 import type { AdminRequest } from "#contract/admin-calls.ts";
 import type { PartitionName, Registration } from "#contract/control.ts";
 import type { WaitReason } from "#contract/election-wait.ts";
@@ -32,7 +31,7 @@ import { movesFromDamaged, preferredStanding } from "../leader-moves.ts";
 import { comparesLogs, waitsOf } from "../offline-partitions.ts";
 import { allPartitions, EMPTY_STORED_STATE, partitionOf, type State, stateOf, topicByName } from "../state.ts";
 import { EMPTY, type Logs, parseLog } from "./logs.ts";
-import { registrationOf } from "./registration.ts";
+import { predecessorsOf, registrationOf } from "./registration.ts";
 
 const CLUSTER = "scenario";
 
@@ -110,8 +109,8 @@ export class Scenario {
   }
 
   /** The command `ends`, for tests that build the logs. */
-  reportLogs(partition: string, logs: Logs): void {
-    const { commits } = decide(this.#state, this.#logsReported(partition, logs, null));
+  reportLogs(partition: string, logs: Logs, expired: WaitReason | null = null): void {
+    const { commits } = decide(this.#state, this.#logsReported(partition, logs, expired));
     for (const changes of commits) this.#commit(changes);
   }
 
@@ -187,6 +186,10 @@ export class Scenario {
         const seen = partitionEpoch(Number(words.value("rev") ?? row.partitionEpoch));
         const epochs = { leaderEpoch: row.leaderEpoch, partitionEpoch: seen };
         return { kind: "syncedReported", broker: row.leader, partition: row, ...epochs, synced: !words.has("no") };
+      }
+      case "target-synced": {
+        const row = this.#find(words.at(0));
+        return { kind: "targetSynced", partition: row, partitionEpoch: row.partitionEpoch };
       }
       case "ends":
         return this.#ends(words);
@@ -368,17 +371,18 @@ export class Scenario {
   #registration(words: Words): Registration {
     const id = Number(words.at(0));
     const damaged = words.value("damaged");
-    return registrationOf(id, {
+    const registration = registrationOf(id, {
       clusterId: words.value("cluster") ?? CLUSTER,
       incarnation: `${id}${words.value("life") ?? "a"}` as Incarnation,
       storageId: `disk-${words.value("disk") ?? id}` as StorageId,
       rack: words.value("rack") ?? null,
       bootId: `boot-${words.value("boot") ?? "1"}`,
       cleanStopOf: words.value("clean") === undefined ? null : (`${id}${words.value("clean")}` as Incarnation),
-      ...(words.has("compares") ? { abilities: [COMPARES_LOGS] } : {}),
       hasIoErrorMark: words.has("ioerror"),
       damaged: damaged === undefined ? [] : [this.#find(damaged)],
     });
+    const known = this.#state.brokers.get(registration.brokerId);
+    return { ...registration, predecessors: predecessorsOf(registration, known === undefined ? [] : [known]) };
   }
 
   #proposal(words: Words): Event {

@@ -9,7 +9,6 @@ import { type BrokerEpoch, type BrokerId, FIRST_OFFSET, type Incarnation, NO_EPO
 import { encodeLine } from "#base/json-lines.ts";
 import { LineCutter } from "#base/line-cutter.ts";
 import { AdaptiveTimeout } from "#base/adaptive-timeout.ts";
-import { ABILITIES } from "#contract/abilities.ts";
 import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import { HEARTBEAT_INTERVAL_MS, type Registration, type ToController } from "#contract/control.ts";
 import { CONTROL_PATH } from "#contract/internal-routes.ts";
@@ -63,6 +62,7 @@ export class PlayedBroker {
   /** Counted in ticks: while this process works for the other brokers, a real broker would read its stream. */
   #silenceMs = 0;
   #mayStop = false;
+  #predecessors: Registration["predecessors"] = [];
   #dialNow: () => void = () => {};
 
   constructor(id: BrokerId, stage: Stage) {
@@ -96,7 +96,8 @@ export class PlayedBroker {
     // As long as in a pod, since the store keeps them.
     const host = `played-broker-${this.id}.played-brokers.default.svc.cluster.local`;
     const endpoints = [{ listener: "internal", host, port: 9092 }];
-    void this.#run(registrationOf(this.id, { incarnation, http, endpoints, abilities: ABILITIES }));
+    void this.#run(registrationOf(this.id, { incarnation, http, endpoints, predecessors: this.#predecessors }));
+    this.#predecessors = [...this.#predecessors, { incarnation, hasPageCache: true }];
   }
 
   /** As by kill -9: the stream breaks, and the port refuses. */

@@ -1,5 +1,4 @@
 import type { Incarnation, StorageId } from "#base/ids.ts";
-import { DEMOTION, SYNCS_REASSIGNMENTS } from "#contract/abilities.ts";
 import { DEFAULT_MOVE_OPTIONS } from "#contract/balancing.ts";
 import { isExcludedByDemotion } from "#contract/demoted-replicas.ts";
 import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
@@ -120,14 +119,15 @@ export class SimulatedBrokers implements ClusterControls {
   }
 
   #start(pod: RunningPod): FakeBroker {
+    const previous = this.cluster.brokers.findLast(({ registration }) => registration.storageId === pod.volume);
     const broker = new FakeBroker(pod.broker, {
+      cleanStopOf: previous?.registration.incarnation ?? null,
       incarnation: pod.uid as Incarnation,
       storageId: pod.volume as StorageId,
       device: pod.volume,
-      abilities: [SYNCS_REASSIGNMENTS, DEMOTION],
     });
     this.#running.set(pod.broker, broker);
-    this.cluster.brokers.push(broker);
+    this.cluster.add(broker);
     return broker;
   }
 
