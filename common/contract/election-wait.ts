@@ -24,22 +24,16 @@ export interface ElectionWait {
   readonly brokers: readonly BrokerId[];
 }
 
-export interface Attendance {
-  isPresent(broker: BrokerId): boolean;
-  /** Every broker has the ability `COMPARES_LOGS`. */
-  readonly comparesLogs: boolean;
-}
-
 /** @param row  has no leader. */
-export function electionWaitOf(row: PartitionRow, attendance: Attendance): ElectionWait {
+export function electionWaitOf(row: PartitionRow, isPresent: (broker: BrokerId) => boolean): ElectionWait {
   const wait = (reason: WaitReason, awaited: readonly BrokerId[]): ElectionWait => ({
     reason,
-    brokers: awaited.filter((broker) => !attendance.isPresent(broker) && !isDeclaredLost(row, broker)),
+    brokers: awaited.filter((broker) => !isPresent(broker) && !isDeclaredLost(row, broker)),
   });
   const eligible = [...row.isr, ...row.elr];
-  if (eligible.some((broker) => attendance.isPresent(broker))) return wait("UncleanShutdown", comparedReplicas(row));
+  if (eligible.some(isPresent)) return wait("UncleanShutdown", comparedReplicas(row));
   if (eligible.length > 0) return wait(row.missingEnd === undefined ? "EligibleReplicaDown" : "ProvenLoss", eligible);
   if (row.missingEnd !== undefined) return wait("ProvenLoss", row.replicas);
   const members = wait("PossibleLoss", awaitedReplicas(row));
-  return members.brokers.length > 0 || !attendance.comparesLogs ? members : wait("OutOfSyncReplicaDown", row.replicas);
+  return members.brokers.length > 0 ? members : wait("OutOfSyncReplicaDown", row.replicas);
 }

@@ -1,5 +1,4 @@
 import type { BrokerId } from "#base/ids.ts";
-import { can, COMPARES_LOGS } from "#contract/abilities.ts";
 import { type ElectionWait, electionWaitOf } from "#contract/election-wait.ts";
 import { hasFailed } from "#contract/partition-damage.ts";
 import { isDeclaredLost } from "#contract/replica-standing.ts";
@@ -10,10 +9,6 @@ import { hasLeader, isAlive, type State } from "./state.ts";
 export const needsComparison = (row: PartitionRow): boolean =>
   !hasLeader(row) && row.isr.length === 0 && row.elr.length === 0;
 
-/** Whether the election rules that need every broker are in effect (docs/adr/0043). */
-export const comparesLogs = (state: State): boolean =>
-  state.brokers.values().every((broker) => can(broker, COMPARES_LOGS));
-
 /**
  * What the offline partitions of `state` wait for. A failed replica has returned when its broker has reopened it.
  * @param unreadable  the running brokers that cannot open the partition's log.
@@ -22,11 +17,10 @@ export function waitsOf(
   state: State,
   unreadable: (row: PartitionRow) => readonly BrokerId[] = () => [],
 ): (row: PartitionRow) => ElectionWait {
-  const compares = comparesLogs(state);
   return (row) => {
     const absent = unreadable(row);
     const isPresent = (broker: BrokerId): boolean => canReportEnd(state, row, broker) && !absent.includes(broker);
-    return electionWaitOf(row, { isPresent, comparesLogs: compares });
+    return electionWaitOf(row, isPresent);
   };
 }
 

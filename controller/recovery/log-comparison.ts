@@ -12,7 +12,7 @@ import { mayElect } from "../machine/decide/log-ends-reported.ts";
 import type { Event, PartitionEnds, ReplicaEnd } from "../machine/events.ts";
 import { extensionOf, type Findings, findingsOf } from "../machine/log-comparison/findings.ts";
 import { hasWaitExpired, SILENCE_MS_MAX } from "../machine/log-comparison/wait-limits.ts";
-import { canReportEnd, comparesLogs, needsComparison } from "../machine/offline-partitions.ts";
+import { canReportEnd, needsComparison } from "../machine/offline-partitions.ts";
 import { clusterConfigOf, hasLeader, isAlive, partitionOf, partitionsWhere, type State } from "../machine/state.ts";
 import type { SessionHolder } from "../sessions/session.ts";
 import { ComparisonBacklog } from "./comparison-backlog.ts";
@@ -70,12 +70,6 @@ interface Extension {
   sessions: string | null;
   readonly askedAtMs: number;
   isDone: boolean;
-}
-
-/** The same for all partitions, and too costly to compute for each. */
-interface Rules {
-  readonly limits: WaitLimits;
-  readonly compares: boolean;
 }
 
 export interface ComparisonLinks {
@@ -287,7 +281,8 @@ export class LogComparison {
     const state = this.#links.state();
     const nowMs = this.#clock.monotonic();
     const questions = new Map([...state.brokers.keys()].map((broker) => [broker, [] as PartitionName[]]));
-    const rules: Rules = { limits: clusterConfigOf(state), compares: comparesLogs(state) };
+    // The same for all partitions, and too costly to compute for each.
+    const limits = clusterConfigOf(state);
     const silent = new Map<BrokerId, number>();
     for (const comparison of comparisons) {
       const row = partitionOf(state, comparison.name);
@@ -302,7 +297,7 @@ export class LogComparison {
         for (const broker of missing) questions.get(broker)?.push(comparison.name);
       }
       for (const broker of this.#expireSilence(comparison, missing)) addCount(silent, broker, 1);
-      this.#submitIfDue(comparison, row, rules);
+      this.#submitIfDue(comparison, row, limits);
     }
     for (const [broker, partitions] of silent) {
       this.#logger.warn("running broker has not reported its logs; its replicas count as absent", {
@@ -371,10 +366,10 @@ export class LogComparison {
     return !isDone && nowMs < Math.max(askedAtMs, this.#extendedAtMs.get(broker) ?? askedAtMs) + EXTENSION_MS_MAX;
   }
 
-  #submitIfDue(comparison: Comparison, row: PartitionRow, { limits, compares }: Rules): void {
+  #submitIfDue(comparison: Comparison, row: PartitionRow, limits: WaitLimits): void {
     if (comparison.isSubmitted || (comparison.ends.length === 0 && !hasRemovedCopies(row))) return;
     const state = this.#links.state();
-    const findings = findingsOf(state, row, comparison.ends, compares);
+    const findings = findingsOf(state, row, comparison.ends);
     const ageMs = (sinceMs: number | null): number => (sinceMs === null ? -1 : this.#clock.monotonic() - sinceMs);
     const responseMs = (broker: BrokerId): number =>
       ageMs(comparison.responses.find((one) => one.broker === broker)?.atMs ?? null);

@@ -43,7 +43,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   "crashed-replica-leads": {
     file: "controller/machine/decide/broker-registered.ts",
-    edit: ["if (mustCompare &&", "if (false &&"],
+    edit: ["if (!hasStoppedCleanly(known, registration) &&", "if (false &&"],
     search: "lost-ends",
     violates: "kept",
   },

@@ -1,5 +1,4 @@
 import type { BrokerId } from "#base/ids.ts";
-import { canAll, COMPARES_LOGS } from "#contract/abilities.ts";
 import { type ElectionWait, electionWaitOf } from "#contract/election-wait.ts";
 import { hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -25,13 +24,12 @@ function describe(
   { image, replicas, brokerId }: BrokerContext,
 ): void {
   const rows = request.topic === null ? image.topics() : [image.topicByName(request.topic) ?? []].flat();
-  const comparesLogs = canAll(image.brokers(), COMPARES_LOGS);
   const waitOf = (row: PartitionRow): ElectionWait => {
     // No row says that a log cannot be opened, so each broker can report that only of itself.
     const isOpen = replicas.get(row.topicId, row.partition) !== undefined;
     const isPresent = (id: BrokerId): boolean =>
       image.broker(id)?.isFenced === false && !hasFailed(row, id) && (id !== brokerId || isOpen);
-    return electionWaitOf(row, { isPresent, comparesLogs });
+    return electionWaitOf(row, isPresent);
   };
   const topics = rows.flatMap(({ topicId, name, owner, tiering }) => {
     if (!call.sees("DESCRIBE", "TOPIC", name)) return [];

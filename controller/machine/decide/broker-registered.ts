@@ -1,5 +1,4 @@
 import { type BrokerEpoch, brokerEpoch } from "#base/ids.ts";
-import { can, COMPARES_LOGS } from "#contract/abilities.ts";
 import { CONTRACT_VERSION, type Registration } from "#contract/control.ts";
 import { damageOf, INTACT } from "#contract/partition-damage.ts";
 import { brokersWithCopies, hasAckedAllCommits } from "#contract/replica-standing.ts";
@@ -14,7 +13,6 @@ import { internalTopicsAfterGrowth } from "../internal-topic-growth.ts";
 import { checkAfterReturn } from "../log-comparison/loss-check.ts";
 import type { Election, Intent } from "../next-row/intent.ts";
 import { rowChanges } from "../next-row/next-row.ts";
-import { comparesLogs } from "../offline-partitions.ts";
 import { hasDiskDamage, hasStoppedCleanly, registrationCommits, remainderOf } from "../restart.ts";
 import { withIncomplete, withUncompared } from "../standing/transitions.ts";
 import { partitionsWhere, type BrokerRecord, type State, UNKNOWN_STORAGE } from "../state.ts";
@@ -124,16 +122,14 @@ function checkAfterRestart(state: State, { row, known, registration }: Restart):
 
 function consequencesOf(state: State, known: BrokerRecord, registration: Registration): Change[] {
   const changes: Change[] = [];
-  const mustCompare =
-    can(registration, COMPARES_LOGS) && comparesLogs(state) && !hasStoppedCleanly(known, registration);
   const successors = known.isFenced ? null : successorsOf(state, new Set([known.id]));
   for (const { row } of partitionsWhere(state, ({ replicas }) => replicas.includes(known.id))) {
     const damaged = damageAfterRestart(row, known, registration);
     const base = damaged === row.damaged ? row : { ...row, damaged };
-    const lossCheck = checkAfterRestart(state, { row: base, known, registration, mustCompare });
+    const lossCheck = checkAfterRestart(state, { row: base, known, registration });
     const draft = lossCheck === row.lossCheck ? base : { ...base, lossCheck };
     const election = { kind: "members", successor: successors?.get(row) } as const;
-    const intent = intentAfterRestart({ row: draft, known, registration, mustCompare }, election);
+    const intent = intentAfterRestart({ row: draft, known, registration }, election);
     if (intent !== null || draft !== row) changes.push(...rowChanges(state, row, intent ?? { draft }));
   }
   return changes;
@@ -159,11 +155,10 @@ interface Restart {
   readonly row: PartitionRow;
   readonly known: BrokerRecord;
   readonly registration: Registration;
-  readonly mustCompare: boolean;
 }
 
 /** What the restart means for the replica's standing and for the leader; null if it means nothing. */
-function intentAfterRestart({ row, known, registration, mustCompare }: Restart, election: Election): Intent | null {
+function intentAfterRestart({ row, known, registration }: Restart, election: Election): Intent | null {
   const broker = known.id;
   if (!hasAckedAllCommits(row, broker)) return null;
   const remainder = remainderOf(known, registration, row);
@@ -172,7 +167,7 @@ function intentAfterRestart({ row, known, registration, mustCompare }: Restart, 
     const draft = hasDiskDamage(known, registration, row) ? withIncomplete(row, [broker]) : row;
     return { draft, membership: { isr: row.isr, ...out }, election };
   }
-  if (mustCompare && brokersWithCopies(row).length > 1) {
+  if (!hasStoppedCleanly(known, registration) && brokersWithCopies(row).length > 1) {
     // The replica stays in the ISR or ELR, but leads only after its log was compared.
     const draft = withUncompared(row, broker);
     return row.leader === broker ? { draft, deposesLeader: true, membership: { isr: row.isr }, election } : { draft };

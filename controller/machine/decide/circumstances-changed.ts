@@ -1,6 +1,5 @@
-import { can, COMPARES_LOGS } from "#contract/abilities.ts";
 import { isCoordinatorTopic, isUserTopic, withFixedConfig } from "#contract/internal-topics.ts";
-import { awaitsComparison, hasRemovedCopies, removedBrokersOf } from "#contract/replica-standing.ts";
+import { hasRemovedCopies, removedBrokersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { listsFormerReplicas } from "../damage.ts";
@@ -11,7 +10,7 @@ import type { Intent } from "../next-row/intent.ts";
 import { rowChanges } from "../next-row/next-row.ts";
 import { needsComparison } from "../offline-partitions.ts";
 import { isReassigning } from "../reassignment.ts";
-import { withComparisonWaived, withoutRemovedCopies } from "../standing/transitions.ts";
+import { withoutRemovedCopies } from "../standing/transitions.ts";
 import { isAlive, type State, topicConfigOf } from "../state.ts";
 
 /**
@@ -21,7 +20,7 @@ import { isAlive, type State, topicConfigOf } from "../state.ts";
  * - minIsr follows its setting.
  * - A reassignment that has nothing left to wait for is completed.
  * - `synced` is cleared where the brokers are no longer started with `flush.messages=1`.
- * - `uncompared` and `missingEnd` are cleared where a rollback has made them obsolete.
+ * - `missingEnd` is cleared where it has become obsolete.
  * - Coordinator topics have no retention by age or size, and no owner.
  * - A topic whose check for mirroring may have been interrupted becomes writable again.
  */
@@ -65,21 +64,16 @@ function isSteady(state: State, row: PartitionRow): boolean {
   // A controller of version 0.2.0 keeps these fields when it changes the assignment.
   if (row.moveCause !== undefined || row.substitutes !== undefined) return false;
   if (needsComparison(row)) return true;
-  if (row.missingEnd !== undefined || mayStayUncompared(state, row)) return false;
+  if (row.missingEnd !== undefined) return false;
   for (const broker of row.isr) if (!isAlive(state, broker)) return false;
   return row.isr.includes(row.leader);
 }
-
-/** A broker of an older version may lead, and would never report a comparison. */
-const mayStayUncompared = (state: State, row: PartitionRow): boolean =>
-  awaitsComparison(row) && !row.replicas.every((id) => can(state.brokers.get(id) ?? {}, COMPARES_LOGS));
 
 function intentOf(state: State, row: PartitionRow, { minIsr, synced }: { minIsr: number; synced: boolean }): Intent {
   const sized = minIsr === row.minIsr ? row : withMinIsr(row, minIsr);
   // A broker that has left the cluster can no longer confirm a deletion.
   const departed = removedBrokersOf(row).filter((broker) => !state.brokers.has(broker));
-  const fitted = { ...withoutRemovedCopies(sized, departed), synced };
-  const draft = mayStayUncompared(state, row) ? withComparisonWaived(fitted) : fitted;
+  const draft = { ...withoutRemovedCopies(sized, departed), synced };
   const isr = row.isr.filter((broker) => isAlive(state, broker));
   const isSettled = isr.length === row.isr.length && isr.includes(row.leader);
   if (isSettled) return { draft, removal: "ifSpare" };

@@ -6,7 +6,7 @@ import { type Findings, findingsOf } from "../log-comparison/findings.ts";
 import { rebootedMembers } from "../log-comparison/wait-limits.ts";
 import type { ComparisonElection, Intent } from "../next-row/intent.ts";
 import { rowChanges } from "../next-row/next-row.ts";
-import { canReportEnd, comparesLogs } from "../offline-partitions.ts";
+import { canReportEnd } from "../offline-partitions.ts";
 import { originalOf } from "../reassignment.ts";
 import { hasLeader, partitionOf, type State } from "../state.ts";
 
@@ -36,9 +36,7 @@ export function mayElect(state: State, findings: Findings, { isExpired }: { isEx
   const { row, ends, wait, unanswered } = findings;
   // A replica that needs no comparison is about to be elected.
   const hasEligible = row.elr.some((broker) => mayLead(row, broker) && canReportEnd(state, row, broker));
-  if (ends.length === 0 || row.isr.length > 0 || hasEligible) return false;
-  // An older broker does not respond for a log that it cannot open.
-  if (unanswered.length > 0) return isExpired && !comparesLogs(state);
+  if (ends.length === 0 || unanswered.length > 0 || row.isr.length > 0 || hasEligible) return false;
   if (wait.brokers.length === 0 || isExpired) return true;
   // An added or surplus replica may be empty, so it does not end the wait.
   const hasOriginal = ends.some(({ broker }) => originalOf(row).includes(broker));

@@ -3,7 +3,7 @@ import { type ElectionWait, electionWaitOf } from "#contract/election-wait.ts";
 import { canMembersConfirmEnd, isLastMember, isUncompared } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ReplicaEnd } from "../events.ts";
-import { canReportEnd, comparesLogs } from "../offline-partitions.ts";
+import { canReportEnd } from "../offline-partitions.ts";
 import { settleMembership } from "../standing/elr.ts";
 import { withCurrentStandings } from "../standing/revision.ts";
 import { isSameRow } from "../standing/row-comparison.ts";
@@ -24,26 +24,20 @@ export interface Findings {
 }
 
 /** @param offline  has no leader. */
-export function findingsOf(
-  state: State,
-  offline: PartitionRow,
-  reported: readonly ReplicaEnd[],
-  compares: boolean = comparesLogs(state),
-): Findings {
+export function findingsOf(state: State, offline: PartitionRow, reported: readonly ReplicaEnd[]): Findings {
   // No log counts until every copy that takes part is a replica in the committed row.
   const extended = withRemovedCopies(state, offline);
-  if (extended !== offline) return findingsOf(state, extended, [], compares);
+  if (extended !== offline) return findingsOf(state, extended, []);
   const live = offline.replicas.filter((broker) => canReportEnd(state, offline, broker));
   const responses = reported.filter(
     ({ broker, brokerEpoch }) => live.includes(broker) && state.brokers.get(broker)?.epoch === brokerEpoch,
   );
   const ends = responses.filter(({ isUnreadable }) => isUnreadable !== true);
   const isPresent = (id: BrokerId): boolean => ends.some(({ broker }) => broker === id);
-  const attendance = { isPresent, comparesLogs: compares };
   // The members of a partition that is being restored start with empty logs.
-  const row = attendance.comparesLogs && offline.awaitsRestore !== true ? withProvenLosses(offline, ends) : offline;
+  const row = offline.awaitsRestore === true ? offline : withProvenLosses(offline, ends);
   const unanswered = live.filter((id) => !responses.some(({ broker }) => broker === id));
-  return { row, ends, wait: electionWaitOf(row, attendance), unanswered };
+  return { row, ends, wait: electionWaitOf(row, isPresent), unanswered };
 }
 
 /** Moves ELR members whose logs end below a high watermark to `lost`, and records a loss that all logs share. */

@@ -94,6 +94,7 @@ test.each<[Grounds, string, Case]>([
   ["compared", "no replica was known to have every", { before: { elr: [], lost: [2, 3] } }],
   ["compared", "an eligible replica has not reported", { alive: [2] }],
   ["lossy", "the wait for a last in-sync replica has not ended", { intent: comparison([logOf(2)]) }],
+  ["lossy", "a running replica has not responded", { alive: [2, 3], intent: comparison([logOf(2)], "timeout") }],
   ["lossy", "the row does not record the possible loss", { after: { lossyEpoch: 5 } }],
 ])("the grounds %s are rejected if %s", (grounds, violation, change) => {
   expect(() => check(grounds, change)).toThrow(`broker 2 was chosen as leader (${grounds}), but ${violation}`);

@@ -1,6 +1,5 @@
 import { InvariantError } from "#base/assert.ts";
 import { type BrokerId, NO_BROKER } from "#base/ids.ts";
-import { can, COMPARES_LOGS } from "#contract/abilities.ts";
 import { hasFailed } from "#contract/partition-damage.ts";
 import { isDeclaredLost, isUncompared, lastMembersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -114,22 +113,19 @@ const REQUIREMENTS: Readonly<Record<Exclude<Grounds, "created">, (claim: Claim) 
 };
 
 /** A member of the ISR or ELR that has crashed leads only after its log was compared. */
-function isCompared({ state, intent, before, leader }: Claim): Requirement {
-  // A leader of an older version would never report a comparison.
-  const isWaived = before.replicas.some((broker) => !can(state.brokers.get(broker) ?? {}, COMPARES_LOGS));
+function isCompared({ intent, before, leader }: Claim): Requirement {
   const hasCrashedNow = isUncompared(intent.draft ?? before, leader);
-  return [!hasCrashedNow && (isWaived || !isUncompared(before, leader)), "its log was not compared after a crash"];
+  return [!hasCrashedNow && !isUncompared(before, leader), "its log was not compared after a crash"];
 }
 
 function winsComparison(claim: Claim): Requirement[] {
   const { before, leader } = claim;
-  const comparison = comparisonOf(claim);
   const hasResponded = (broker: BrokerId): boolean => responsesOf(claim, broker).length > 0;
   const isComplete = before.replicas.every((broker) => !isRunning(claim, broker) || hasResponded(broker));
   return [
     [before.leader === NO_BROKER, "the partition has a leader"],
     [hasReportedLog(claim, leader), "it has not reported its log"],
-    [isComplete || comparison?.waitEndedBy === "timeout", "a running replica has not responded"],
+    [isComplete, "a running replica has not responded"],
   ];
 }
 

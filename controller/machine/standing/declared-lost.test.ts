@@ -31,7 +31,7 @@ test.each([{ elr: [0] }, { lost: [0] }, { lost: [0], incomplete: [0] }, { lost: 
   "an election with %j neither awaits nor compares a copy that was declared lost",
   (state) => {
     const row = { ...fields, isr: [], minIsr: 2, ...state } as unknown as PartitionRow;
-    const { brokers } = electionWaitOf(row, { isPresent: (broker) => broker === 0, comparesLogs: true });
+    const { brokers } = electionWaitOf(row, (broker) => broker === 0);
     expect([brokers, comparedReplicas(row)]).toEqual([[], [0]]);
   },
 );

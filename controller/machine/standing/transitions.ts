@@ -126,9 +126,6 @@ export const withCompared = (row: PartitionRow, brokers: Brokers): PartitionRow 
   uncompared: without(row.uncompared ?? [], brokers),
 });
 
-/** No replica stays uncompared, because a leader of an older version would never report a comparison. */
-export const withComparisonWaived = (row: PartitionRow): PartitionRow => ({ ...row, uncompared: undefined });
-
 /** These replicas become incomplete. While the partition has a leader, only `lost` replicas stay incomplete. */
 export const withIncomplete = (row: PartitionRow, brokers: Brokers): PartitionRow => ({
   ...row,

@@ -28,7 +28,7 @@ import type { Event, PartitionEnds } from "../events.ts";
 import { checkInvariants } from "../invariants.ts";
 import { drainMoves, rebalanceMoves } from "../relocations.ts";
 import { movesFromDamaged, preferredStanding } from "../leader-moves.ts";
-import { comparesLogs, waitsOf } from "../offline-partitions.ts";
+import { waitsOf } from "../offline-partitions.ts";
 import { allPartitions, EMPTY_STORED_STATE, partitionOf, type State, stateOf, topicByName } from "../state.ts";
 import { EMPTY, type Logs, parseLog } from "./logs.ts";
 import { predecessorsOf, registrationOf } from "./registration.ts";
@@ -152,7 +152,7 @@ export class Scenario {
   #row(topic: TopicRow, row: PartitionRow): string {
     const leader = row.leader < 0 ? "none" : `${row.leader}`;
     const { brokers, reason } = waitsOf(this.#state)(row);
-    const why = comparesLogs(this.#state) && brokers.length > 0 ? ` (${reason})` : "";
+    const why = brokers.length > 0 ? ` (${reason})` : "";
     const waiting = row.leader < 0 ? ` waits ${shown(brokers)}${why}` : "";
     return (
       `${topic.name}-${row.partition} leader ${leader} epoch ${row.leaderEpoch}.${row.partitionEpoch} ` +
