@@ -72,9 +72,9 @@ export interface Registration extends Able {
   readonly cleanStopOf: Incarnation | null;
   /**
    * The processes that ran in the data directory, from the last one that is known to have registered. A directory that
-   * does not name the registered process is an older copy. Absent from brokers of version 0.1.0.
+   * does not name the registered process is an older copy.
    */
-  readonly predecessors?: readonly Predecessor[];
+  readonly predecessors: readonly Predecessor[];
   /** An earlier process could not write or sync to this folder. */
   readonly hasIoErrorMark: boolean;
   /**

@@ -1,6 +1,5 @@
 import { expect, test } from "@jest/globals";
 import { brokerEpoch, type Incarnation } from "#base/ids.ts";
-import { ABILITIES } from "#contract/abilities.ts";
 import type { Registration } from "#contract/control.ts";
 import { type Remainder, remainderOf } from "./restart.ts";
 import type { BrokerRecord } from "./state.ts";
@@ -8,7 +7,7 @@ import { registrationOf } from "./testing/registration.ts";
 import { rowWith } from "./testing/rows.ts";
 
 const [before, registered, after] = ["before", "registered", "after"] as [Incarnation, Incarnation, Incarnation];
-const ofOlderVersion: BrokerRecord = {
+const record: BrokerRecord = {
   ...registrationOf(1, { incarnation: registered }),
   id: registrationOf(1).brokerId,
   epoch: brokerEpoch(1),
@@ -17,7 +16,7 @@ const ofOlderVersion: BrokerRecord = {
   isShuttingDown: false,
   isDraining: false,
 };
-const record = { ...ofOlderVersion, abilities: ABILITIES };
+const ofOlderVersion = { ...record, abilities: [] };
 const cached = (...all: Incarnation[]) => all.map((incarnation) => ({ incarnation, hasPageCache: true }));
 const remounted = [{ incarnation: registered, hasPageCache: false }];
 

@@ -43,7 +43,7 @@ const reportsDamage = ({ damaged }: Registration, row: PartitionRow): boolean =>
   damaged.some(({ topicId, partition }) => topicId === row.topicId && partition === row.partition);
 
 export function hasPageCache(record: BrokerRecord, registration: Registration): boolean {
-  const predecessor = registration.predecessors?.find((one) => isProcessOf(record, one));
+  const predecessor = registration.predecessors.find((one) => isProcessOf(record, one));
   const isSameHost = registration.bootId === record.bootId && registration.device === record.device;
   const isSameMount = predecessor?.hasPageCache ?? registration.mountId === record.mountId;
   return isSameHost && isSameMount;
@@ -51,7 +51,7 @@ export function hasPageCache(record: BrokerRecord, registration: Registration): 
 
 /** Whether the data directory of a new process does not name the registered one. */
 export const isOlderCopy = (record: BrokerRecord, { cleanStopOf, predecessors }: Registration): boolean =>
-  cleanStopOf !== record.incarnation && predecessors?.some((one) => isProcessOf(record, one)) === false;
+  cleanStopOf !== record.incarnation && !predecessors.some((one) => isProcessOf(record, one));
 
 const isProcessOf = (record: BrokerRecord, { incarnation }: Predecessor): boolean =>
   incarnation === null ? !can(record, RECORDS_INCARNATION) : incarnation === record.incarnation;

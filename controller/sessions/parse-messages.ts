@@ -367,8 +367,12 @@ const messages: ChecksByTag<ToController, "type"> = {
 const message = tagged("type", messages);
 
 /** The message that a broker sent, or null when it is none of ours. */
-export const parseToController = (value: unknown): ToController | null =>
-  message(value) ? (value as ToController) : null;
+export function parseToController(value: unknown): ToController | null {
+  if (!message(value)) return null;
+  const parsed = value as ToController;
+  // A registration without `predecessors` is parsed, so that its rejection can tell the broker why.
+  return parsed.type === "register" ? { ...parsed, predecessors: parsed.predecessors ?? [] } : parsed;
+}
 
 /** An administrative request, or null when it is none. */
 export const parseAdminRequest = (value: unknown): AdminRequest | null =>

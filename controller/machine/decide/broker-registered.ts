@@ -1,6 +1,6 @@
 import { type BrokerEpoch, brokerEpoch } from "#base/ids.ts";
 import { CONTRACT_VERSION, type Registration } from "#contract/control.ts";
-import { damageOf, INTACT } from "#contract/partition-damage.ts";
+import { INTACT } from "#contract/partition-damage.ts";
 import { brokersWithCopies, hasAckedAllCommits } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { backupMismatch } from "../backup/broker-support.ts";
@@ -137,7 +137,7 @@ function consequencesOf(state: State, known: BrokerRecord, registration: Registr
 
 /**
  * Damage stays until the broker reports otherwise, unless its disk is empty. That includes a failure, which the
- * previous process may have been unable to store. A broker of version 0.1.0 reports nothing, so its failure ends here.
+ * previous process may have been unable to store.
  */
 function damageAfterRestart(
   row: PartitionRow,
@@ -145,10 +145,7 @@ function damageAfterRestart(
   registration: Registration,
 ): PartitionRow["damaged"] {
   if (row.damaged === undefined) return undefined;
-  if (remainderOf(known, registration, row) === "gone") return withDamage(row, known.id, INTACT);
-  if (registration.predecessors !== undefined) return row.damaged;
-  const { failure: _, ...ranges } = damageOf(row, known.id);
-  return withDamage(row, known.id, ranges);
+  return remainderOf(known, registration, row) === "gone" ? withDamage(row, known.id, INTACT) : row.damaged;
 }
 
 interface Restart {
