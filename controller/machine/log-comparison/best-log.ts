@@ -5,29 +5,82 @@ import { eligibilityOf, isIncomplete, isLastMember } from "#contract/replica-sta
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ReplicaEnd } from "../events.ts";
 import { originalOf } from "../reassignment.ts";
-import { compareCommits, compareEnds, compareMembers, continues, provenDeletedEnd } from "./log-order.ts";
+import {
+  agreeOnCommits,
+  compareAboveCommits,
+  compareCommits,
+  compareEnds,
+  continues,
+  haveHighWatermarks,
+  provenDeletedEnd,
+} from "./log-order.ts";
+
+/** A positive result means that `a` should lead, a negative one that `b` should, and 0 that the rule does not decide. */
+type Rule = (a: ReplicaEnd, b: ReplicaEnd, row: PartitionRow) => number;
 
 /**
- * The log that leads (docs/adr/0043): the best of the last members, which together had every committed record. Another
- * replica leads only if it continues that log, or has committed records that the member has lost: its last epoch may be
- * uncommitted.
+ * The order of two logs (docs/adr/0043). The first rule that decides wins, and the assignment order breaks a tie.
+ * - `members`: both replicas are known to be last members, so no record was committed without them.
+ * - `others`: records may have been committed without them, so an earlier epoch may be an uncommitted end.
+ */
+const ORDER: readonly Readonly<Record<"members" | "others", Rule>>[] = [
+  // 1. The log with committed records that the other lacks. A lossy election may have discarded those of a non-member.
+  {
+    members: (a, b) => (haveHighWatermarks(a, b) ? compareCommits(a, b) : 0),
+    others: compareCurrentCommits,
+  },
+  // 2. The later last epoch, then the higher end. But if members agree on what is committed, the earlier epoch wins
+  // where they diverge: a leader that has lost its log end unnoticed appends a later epoch in place of committed
+  // records. Had the later epoch committed a record there, the other member would have synced its truncation first.
+  {
+    members: (a, b) => (agreeOnCommits(a, b) ? compareAboveCommits(a, b) : compareEnds(a, b)),
+    others: compareEnds,
+  },
+  // 3. The intact replica.
+  { members: compareDamage, others: compareDamage },
+  // 4. The replica in the ELR.
+  { members: compareElr, others: compareElr },
+];
+
+/**
+ * The log that leads: the best of the last members, which together had every committed record. Another replica leads
+ * only if it continues that log, or has committed records that the member has lost: its last epoch may be uncommitted.
  */
 export function greatestEnd(row: PartitionRow, ends: readonly ReplicaEnd[]): ReplicaEnd | null {
-  // Records were committed without these replicas, so an earlier epoch among them may be an uncommitted end.
-  const compareOthers = (a: LogTail, b: LogTail): number => {
-    const order = compareCommits(a, b);
-    return order !== 0 && isCurrent(row, order > 0 ? a : b) ? order : compareEnds(a, b);
-  };
   // A member with an empty log may have lost its directory. An emptied log still shows where the records ended.
   const members = ends.filter((end) => isLastMember(row, end.broker) && contentOf(end) !== "empty");
-  const member = greatestOf(row, members, isLastIsrKnown(row) ? compareMembers : compareOthers);
-  if (member === null) return greatestOf(row, ends, compareOthers);
+  const member = greatestOf(row, members, isLastIsrKnown(row) ? "members" : "others");
+  if (member === null) return greatestOf(row, ends, "others");
   // A member wins a tie: only members are known to have the log start of every confirmed deletion.
   const better = ends.filter(
     (end) =>
       continues(end, { prefix: member }) || continuesEmptied(row, end, member) || hasLostCommits(row, end, member),
   );
-  return greatestOf(row, better, compareOthers) ?? member;
+  return greatestOf(row, better, "others") ?? member;
+}
+
+function greatestOf(row: PartitionRow, ends: readonly ReplicaEnd[], column: "members" | "others"): ReplicaEnd | null {
+  const compare = (a: ReplicaEnd, b: ReplicaEnd): number =>
+    ORDER.reduce((order, rules) => order || rules[column](a, b, row), 0);
+  let best: ReplicaEnd | null = null;
+  for (const replica of row.replicas) {
+    const end = ends.find(({ broker }) => broker === replica);
+    if (end !== undefined && (best === null || compare(end, best) > 0)) best = end;
+  }
+  return best;
+}
+
+function compareCurrentCommits(a: LogTail, b: LogTail, row: PartitionRow): number {
+  const order = compareCommits(a, b);
+  return isCurrent(row, order > 0 ? a : b) ? order : 0;
+}
+
+function compareDamage(a: ReplicaEnd, b: ReplicaEnd, row: PartitionRow): number {
+  return Number(isDamaged(row, b.broker)) - Number(isDamaged(row, a.broker));
+}
+
+function compareElr(a: ReplicaEnd, b: ReplicaEnd, row: PartitionRow): number {
+  return Number(row.elr.includes(a.broker)) - Number(row.elr.includes(b.broker));
 }
 
 /**
@@ -67,18 +120,3 @@ export function isCurrent(row: PartitionRow, end: LogTail): boolean {
 /** False after a recovery of the metadata, when `lost` also lists replicas that were out of sync. */
 export const isLastIsrKnown = (row: PartitionRow): boolean =>
   !originalOf(row).every((broker) => isIncomplete(row, broker));
-
-/** Between equal logs an intact replica wins, then an ELR member, then the first in assignment order. */
-function greatestOf(row: PartitionRow, ends: readonly ReplicaEnd[], compare: typeof compareEnds): ReplicaEnd | null {
-  const rank = ({ broker }: ReplicaEnd): number => (isDamaged(row, broker) ? 0 : 2) + Number(row.elr.includes(broker));
-  const isBetter = (end: ReplicaEnd, best: ReplicaEnd): boolean => {
-    const order = compare(end, best);
-    return (order === 0 ? rank(end) - rank(best) : order) > 0;
-  };
-  let best: ReplicaEnd | null = null;
-  for (const replica of row.replicas) {
-    const end = ends.find(({ broker }) => broker === replica);
-    if (end !== undefined && (best === null || isBetter(end, best))) best = end;
-  }
-  return best;
-}

@@ -16,18 +16,18 @@ export function compareEnds(a: LogTail, b: LogTail): number {
 export const compareCommits = (a: LogTail, b: LogTail): number =>
   Number(lacksCommits(b, { of: a })) - Number(lacksCommits(a, { of: b }));
 
-/**
- * Compares two replicas without which no record was committed. The last epoch alone would mislead: a leader that has
- * lost its log end unnoticed appends records of a later epoch in place of committed ones.
- */
-export function compareMembers(a: LogTail, b: LogTail): number {
-  if (a.highWatermark === undefined || b.highWatermark === undefined) return compareEnds(a, b);
-  if (lacksCommits(a, { of: b }) || lacksCommits(b, { of: a })) return compareCommits(a, b) || compareEnds(a, b);
-  const committedEnd = Math.max(a.highWatermark, b.highWatermark);
+export const haveHighWatermarks = (a: LogTail, b: LogTail): boolean =>
+  a.highWatermark !== undefined && b.highWatermark !== undefined;
+
+/** Whether both logs report a high watermark, and neither lacks a record below that of the other. */
+export const agreeOnCommits = (a: LogTail, b: LogTail): boolean =>
+  haveHighWatermarks(a, b) && !lacksCommits(a, { of: b }) && !lacksCommits(b, { of: a });
+
+/** A log wins over its prefix, and the earlier epoch wins where the logs diverge. The logs must `agreeOnCommits`. */
+export function compareAboveCommits(a: LogTail, b: LogTail): number {
+  const committedEnd = Math.max(a.highWatermark!, b.highWatermark!);
   const above = (tail: LogTail): EpochEnd[] => epochsOf(tail).filter(({ endOffset }) => endOffset > committedEnd);
   const [ofA, ofB] = [above(a), above(b)];
-  // The earlier epoch wins where the logs diverge. Had the later epoch committed a record there, the other member
-  // would have synced the truncation of its own record before it acknowledged.
   for (let at = 0; at < ofA.length && at < ofB.length; at++) {
     const order = ofB[at]!.epoch - ofA[at]!.epoch || ofA[at]!.endOffset - ofB[at]!.endOffset;
     if (order !== 0) return order;
