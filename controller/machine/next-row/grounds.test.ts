@@ -3,6 +3,7 @@ import { NO_BROKER } from "#base/ids.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { checkInvariants } from "../invariants.ts";
 import type { RejectedElection } from "../state.ts";
+import { records } from "../testing/logs.ts";
 import { stateWith } from "../testing/partition-state.ts";
 import { ids, rowWith } from "../testing/rows.ts";
 import { hasGrounds } from "./grounds.ts";
@@ -18,7 +19,8 @@ const conflict = (fields = {}, verdict = "resigned") => {
   const reported = { leaderEpoch: 5, follower: 2, followerEpoch: epochOf(2), ...fields };
   return { election: { kind: "conflict", report: { broker: 1, verdict, conflict: reported } } };
 };
-const logOf = (broker: number, fields = {}) => ({ broker, brokerEpoch: epochOf(broker), ...fields });
+const LOG = records({ epoch: 5, end: 10, highWatermark: 5 });
+const logOf = (broker: number, fields = {}) => ({ ...LOG, broker, brokerEpoch: epochOf(broker), ...fields });
 const comparison = (reported: object[], waitEndedBy: string | null = null) => ({
   election: { kind: "comparison", reported, waitEndedBy },
 });
@@ -93,6 +95,8 @@ test.each<[Grounds, string, Case]>([
   ["compared", "a running replica has not responded", { alive: [1, 2, 3] }],
   ["compared", "no replica was known to have every", { before: { elr: [], lost: [2, 3] } }],
   ["compared", "an eligible replica has not reported", { alive: [2] }],
+  ["compared", "broker 3 has a better log", { intent: comparison([logOf(2), logOf(3, { logEnd: 11 })]) }],
+  ["lossy", "broker 3 has a better log", { intent: comparison([logOf(2), logOf(3, { logEnd: 11 })]), alive: [2, 3] }],
   ["lossy", "the wait for a last in-sync replica has not ended", { intent: comparison([logOf(2)]) }],
   ["lossy", "a running replica has not responded", { alive: [2, 3], intent: comparison([logOf(2)], "timeout") }],
   ["lossy", "the row does not record the possible loss", { after: { lossyEpoch: 5 } }],

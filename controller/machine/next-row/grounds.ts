@@ -3,10 +3,12 @@ import { type BrokerId, NO_BROKER } from "#base/ids.ts";
 import { hasFailed } from "#contract/partition-damage.ts";
 import { isDeclaredLost, isUncompared, lastMembersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import type { ReplicaEnd } from "../events.ts";
 import { allowsUncleanElection } from "../unclean-election.ts";
 import { isAlive, partitionOf, type State } from "../state.ts";
 import type { ComparisonElection, Intent } from "./intent.ts";
 import type { Choice, Grounds } from "./leader.ts";
+import { undisputedLogs } from "./undisputed-log.ts";
 
 /*
  * Checks that a chosen leader is entitled to lead. The check reads the committed row and the evidence of the event, and
@@ -126,7 +128,16 @@ function winsComparison(claim: Claim): Requirement[] {
     [before.leader === NO_BROKER, "the partition has a leader"],
     [hasReportedLog(claim, leader), "it has not reported its log"],
     [isComplete, "a running replica has not responded"],
+    hasBestLog(claim),
   ];
+}
+
+function hasBestLog(claim: Claim): Requirement {
+  const { intent, before, leader } = claim;
+  const ends = before.replicas.flatMap((broker) => logOf(claim, broker) ?? []);
+  // The draft has the losses that these logs prove.
+  const best = undisputedLogs(intent.draft ?? before, ends).map(({ broker }) => broker);
+  return [best.length === 0 || best.includes(leader), `broker ${best[0]} has a better log`];
 }
 
 const comparisonOf = ({ intent: { election } }: Claim): ComparisonElection | null =>
@@ -141,5 +152,7 @@ function responsesOf(claim: Claim, broker: BrokerId): ComparisonElection["report
   return comparisonOf(claim)?.reported.filter((end) => end.broker === broker && end.brokerEpoch === brokerEpoch) ?? [];
 }
 
-const hasReportedLog = (claim: Claim, broker: BrokerId): boolean =>
-  isRunning(claim, broker) && responsesOf(claim, broker).some(({ isUnreadable }) => isUnreadable !== true);
+const logOf = (claim: Claim, broker: BrokerId): ReplicaEnd | undefined =>
+  isRunning(claim, broker) ? responsesOf(claim, broker).find(({ isUnreadable }) => isUnreadable !== true) : undefined;
+
+const hasReportedLog = (claim: Claim, broker: BrokerId): boolean => logOf(claim, broker) !== undefined;

@@ -17,6 +17,7 @@ export const excuseBugs: readonly InjectedBug[] = [
   {
     name: "expired-wait-elects-worst-log",
     replaces: "controller/machine/next-row/leader.ts",
+    also: { name: "no-undisputed-log", replaces: "controller/machine/next-row/undisputed-log.ts" },
     story: "after a loss, an election that does not wait for an absent replica chooses the worst log",
     needs: ["outages", "write-back"],
   },
