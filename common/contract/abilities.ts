@@ -11,7 +11,7 @@ export const SHARE_GROUPS = "share-groups";
 export const RECORDS_INCARNATION = "records-incarnation";
 
 /** A leader reports when it has compared the log of a restarted in-sync follower (`IsrProposal.compared`). */
-export const COMPARES_LOGS = "compares-logs";
+const COMPARES_LOGS = "compares-logs";
 
 /** A broker syncs its log before a reassignment removes other replicas (`CopyProgress.syncedEpoch`). */
 export const SYNCS_REASSIGNMENTS = "syncs-reassignments";
