@@ -48,7 +48,7 @@ test("metrics show the commits and the fill level", async () => {
   const directory = await new WalDirectory().start();
   const { wal } = directory.store;
   const metrics = new Metrics();
-  wal.start({ isEnabled: () => true, onBug: () => undefined, onCommitted: addWalMetrics(metrics, wal) });
+  directory.onCommitted = addWalMetrics(metrics, wal);
   const read = () =>
     Object.fromEntries(metrics.read().flatMap(({ samples }) => Array.from(samples, (one) => [one.name, one.value])));
   expect(new Set(Object.values(read()))).toEqual(new Set([0]));

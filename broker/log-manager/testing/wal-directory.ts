@@ -9,6 +9,7 @@ import type { PartitionLog } from "../../storage/partition-log.ts";
 import { batchOf, endOf, TOPIC_ID, valuesOf } from "../../storage/testing/log-fixture.ts";
 import { type CrashOptions, MemoryDisk } from "../../storage/testing/memory-disk.ts";
 import { WAL_LIMITS, type WalLimits } from "../../storage/wal/wal-limits.ts";
+import type { WalOptions } from "../../storage/wal/write-ahead-log.ts";
 import { LogFolders } from "../log-folders.ts";
 
 /** A ring of 15 commits, which the first write of a synced log creates. */
@@ -38,6 +39,7 @@ export class WalDirectory {
   /** By partition. */
   logs: PartitionLog[] = [];
   isEnabled = true;
+  onCommitted: NonNullable<WalOptions["onCommitted"]> = () => undefined;
   /** Changes how the next process sees the disk. */
   wrapDisk: (disk: Disk) => Disk = (disk) => disk;
   /** The logs that the last start has recovered. */
@@ -67,7 +69,7 @@ export class WalDirectory {
     const onBug = (error: unknown): void => {
       throw error;
     };
-    this.store.wal.start({ isEnabled: () => this.isEnabled, onBug });
+    this.store.wal.start({ isEnabled: () => this.isEnabled, onCommitted: (commit) => this.onCommitted(commit), onBug });
     return this;
   }
 
