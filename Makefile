@@ -159,7 +159,7 @@ compat: setup ## Check that all released commands, routes, APIs, configs, resour
 .PHONY: compat-roll
 compat-roll: setup ## Test a rolling upgrade and rollback while clients write (FROM=COMMIT selects the release)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/compat/roll.ts --from $(FROM)
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/compat/power-loss.ts --from $(FROM)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/wal/roll.ts --from $(FROM)
 	@$(NODE) test/compat/demotion.ts
 	@$(NODE) test/operations/rollback.ts
 	@$(NODE) test/simulation/store/main.ts --seeds 20 --quiet --from $(FROM)
@@ -168,7 +168,7 @@ compat-roll: setup ## Test a rolling upgrade and rollback while clients write (F
 compat-roll-ci: setup ## Run the part of compat-roll that CI runs: an upgrade, a rollback and another upgrade
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/compat/roll.ts --from $(FROM) \
 		--order "all of it, all back, and all again"
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/compat/power-loss.ts --from $(FROM)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/wal/roll.ts --from $(FROM)
 	@$(NODE) test/compat/demotion.ts
 	@$(NODE) test/operations/rollback.ts
 	@$(NODE) test/simulation/store/main.ts --seeds 20 --quiet --from $(FROM)

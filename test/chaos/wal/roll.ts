@@ -3,12 +3,12 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { releasedCheckout } from "#testing/checkout.ts";
-import { intactReplaysOf } from "../chaos/wal/stored-wal.ts";
-import { SyncedCluster } from "../chaos/wal/synced-cluster.ts";
-import { cleanUpAtExit } from "../harness/exit.ts";
-import { print } from "../harness/histories/workload.ts";
-import { NEWEST_RELEASE } from "../harness/releases.ts";
-import { root } from "../harness/root.ts";
+import { cleanUpAtExit } from "../../harness/exit.ts";
+import { print } from "../../harness/histories/workload.ts";
+import { NEWEST_RELEASE } from "../../harness/releases.ts";
+import { root } from "../../harness/root.ts";
+import { intactReplaysOf } from "./stored-wal.ts";
+import { SyncedCluster } from "./synced-cluster.ts";
 
 /*
  * Part of `make compat-roll`: all brokers lose power with live write-ahead logs, and start again with the other
