@@ -14,7 +14,7 @@ export interface ImageDescription {
 
 /** An image as one archive, and the digest of its configuration: its id wherever it is loaded. */
 export interface ImageArchive {
-  readonly pieces: readonly Buffer[];
+  readonly pieces: readonly Uint8Array[];
   readonly id: string;
 }
 
@@ -23,11 +23,13 @@ const sha256 = (content: Buffer): string => createHash("sha256").update(content)
 const epoch = "1970-01-01T00:00:00Z";
 
 /** Builds a docker-archive, which `ctr images import`, `docker load`, `kind load` and `skopeo` read. */
-export function imageArchive(image: ImageDescription): ImageArchive {
-  const layers = Object.entries(image.layers).map(([comment, entries]) => {
-    const content = tarOf(entries);
-    return { comment, content, digest: sha256(content) };
-  });
+export async function imageArchive(image: ImageDescription): Promise<ImageArchive> {
+  const layers = await Promise.all(
+    Object.entries(image.layers).map(async ([comment, entries]) => {
+      const content = await tarOf(entries);
+      return { comment, content, digest: sha256(content) };
+    }),
+  );
   const configuration = Buffer.from(
     JSON.stringify({
       architecture: image.architecture,
@@ -47,7 +49,7 @@ export function imageArchive(image: ImageDescription): ImageArchive {
     },
   ];
   const file = (path: string, content: Buffer): TarEntry => ({ path, kind: "file", mode: 0o644, content });
-  const pieces = tarPieces([
+  const pieces = await tarPieces([
     file("manifest.json", Buffer.from(JSON.stringify(manifest))),
     file(`${id}.json`, configuration),
     ...layers.map((layer) => file(`${layer.digest}/layer.tar`, layer.content)),

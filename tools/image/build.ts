@@ -73,7 +73,8 @@ async function buildDaemonless(build: ImageBuild): Promise<string> {
     imageLayers(root, built, isNative ? hostBinaries(root) : crossBinaries(root, architecture, directory), dev),
   );
   const config = { ...RUNTIME_CONFIG, ...(dev && DEV_CONFIG), Labels: labels() };
-  const { pieces, id } = imageArchive({ referenceOf: (id) => referenceOf(build, id), architecture, config, layers });
+  const image = { architecture, config, layers };
+  const { pieces, id } = await imageArchive({ ...image, referenceOf: (id) => referenceOf(build, id) });
   for (const piece of pieces) appendFileSync(build.out, piece);
   return id;
 }

@@ -33,36 +33,36 @@ const inFolder = (use: (folder: string) => void): void => {
   }
 };
 
-test("an archive depends on what is in it and on nothing else", () => {
+test("an archive depends on what is in it and on nothing else", async () => {
   const entries: TarEntry[] = [
     { path: "b/c", kind: "file", mode: 0o644, content: Buffer.from("two") },
     { path: "a", kind: "link", mode: 0o777, target: "b/c" },
     { path: `${"long/".repeat(25)}name`, kind: "file", mode: 0o755, content: Buffer.from("three") },
+    { path: "x".repeat(101), kind: "file", mode: 0o644, content: Buffer.from("four") },
   ];
-  expect(tarOf(entries).equals(tarOf(entries.toReversed()))).toBe(true);
+  const archive = await tarOf(entries);
+  expect(archive.equals(await tarOf(entries.toReversed()))).toBe(true);
   inFolder((folder) => {
-    writeFileSync(path.join(folder, "a.tar"), tarOf(entries));
+    writeFileSync(path.join(folder, "a.tar"), archive);
     execFileSync("tar", ["-xf", "a.tar"], { cwd: folder });
     expect(readFileSync(path.join(folder, "a"), "utf8")).toBe("two");
     expect(readFileSync(path.join(folder, "long/".repeat(25), "name"), "utf8")).toBe("three");
+    expect(readFileSync(path.join(folder, "x".repeat(101)), "utf8")).toBe("four");
+    expect(["a", "b", "b/c"].map((name) => lstatSync(path.join(folder, name)).mtimeMs)).toEqual([0, 0, 0]);
   });
 });
 
-test("a path that does not fit an archive is refused, not cut", () => {
-  expect(() => tarOf([{ path: "x".repeat(101), kind: "file", mode: 0o644 }])).toThrow("too long");
-});
-
-test("the same layers give the same image, and changed layers give another id and tag", () => {
-  const build = (application: readonly TarEntry[]): { id: string; content: Buffer } => {
+test("the same layers give the same image, and changed layers give another id and tag", async () => {
+  const build = async (application: readonly TarEntry[]): Promise<{ id: string; content: Buffer }> => {
     const image = { architecture: "amd64", config: RUNTIME_CONFIG, layers: { application } };
-    const { id, pieces } = imageArchive({ ...image, referenceOf: (digest) => `local/tidemark:${digest}` });
+    const { id, pieces } = await imageArchive({ ...image, referenceOf: (digest) => `local/tidemark:${digest}` });
     return { id, content: Buffer.concat(pieces) };
   };
-  const [first, second] = [build(layers.application), build(layers.application.toReversed())];
+  const [first, second] = [await build(layers.application), await build(layers.application.toReversed())];
   expect(second.id).toBe(first.id);
   expect(second.content.equals(first.content)).toBe(true);
   expect(first.content.includes(`"local/tidemark:${first.id}"`)).toBe(true);
-  expect(build(layers.application.slice(1)).id).not.toBe(first.id);
+  expect((await build(layers.application.slice(1))).id).not.toBe(first.id);
 });
 
 test("packages for development and for other platforms stay out", () => {
@@ -120,9 +120,10 @@ test("the Dockerfile has whatever the build reads", () => {
   }
 });
 
-test("what pods and people start runs with the image's own files and libraries only", () => {
+test("what pods and people start runs with the image's own files and libraries only", async () => {
+  const archive = await tarOf(entries);
   inFolder((folder) => {
-    writeFileSync(path.join(folder, "image.tar"), tarOf(entries));
+    writeFileSync(path.join(folder, "image.tar"), archive);
     execFileSync("tar", ["-xf", "image.tar"], { cwd: folder });
     const at = (pattern: RegExp): string =>
       path.join(folder, entries.find((entry) => pattern.test(entry.path))?.path ?? "missing");
