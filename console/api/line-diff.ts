@@ -1,3 +1,5 @@
+import { diffArrays } from "diff";
+
 export interface DiffLine {
   readonly kind: "same" | "removed" | "added";
   readonly text: string;
@@ -14,8 +16,8 @@ export interface LineDiff {
 }
 
 const CONTEXT_LINES = 3;
-/** Aligning takes time in proportion to the lines times this number, and memory in proportion to its square. */
-const EDITS_MAX = 1000;
+/** Aligning takes time in proportion to the lines times this number of removals and additions. */
+const ALIGNMENT = { maxEditLength: 1000 };
 export const DIFF_LINES_MAX = 2000;
 
 const linesOf = (kind: DiffLine["kind"], texts: readonly string[]): DiffLine[] => texts.map((text) => ({ kind, text }));
@@ -27,48 +29,17 @@ export function lineDiff(texts: { readonly before: string; readonly after: strin
   while (head < shorter && before[head] === after[head]) head++;
   while (head + tail < shorter && before.at(-1 - tail) === after.at(-1 - tail)) tail++;
   const [removed, added] = [before.slice(head, before.length - tail), after.slice(head, after.length - tail)];
-  const aligned = shortestEdit({ before: removed, after: added });
+  const aligned = diffArrays(removed, added, ALIGNMENT)?.flatMap((change) =>
+    linesOf(change.removed ? "removed" : change.added ? "added" : "same", change.value),
+  );
   const lines = [
     ...linesOf("same", after.slice(0, head)),
     ...(aligned ?? [...linesOf("removed", removed), ...linesOf("added", added)]),
     ...linesOf("same", after.slice(after.length - tail)),
   ];
   const count = (kind: DiffLine["kind"]): number => lines.filter((line) => line.kind === kind).length;
-  const isMinimal = aligned !== null || removed.length === 0 || added.length === 0;
+  const isMinimal = aligned !== undefined || removed.length === 0 || added.length === 0;
   return { ...hunksOf(lines), removedCount: count("removed"), addedCount: count("added"), isMinimal };
-}
-
-/** Myers' algorithm. Null if it takes more than EDITS_MAX removals and additions. */
-function shortestEdit({ before, after }: Record<"before" | "after", readonly string[]>): DiffLine[] | null {
-  /** `reach[edits][removals]`: the most lines of `before` that a script with these edits covers. */
-  const reach: number[][] = [];
-  const stepTo = (edits: number, removals: number): { isRemoval: boolean; start: number } => {
-    const [byRemoval, byAddition] = [(reach[edits - 1]?.[removals - 1] ?? -1) + 1, reach[edits - 1]?.[removals] ?? -1];
-    return { isRemoval: byRemoval > byAddition, start: Math.max(byRemoval, byAddition) };
-  };
-  const scriptTo = (lastEdits: number, lastRemovals: number): DiffLine[] => {
-    const parts: DiffLine[][] = [];
-    for (let [edits, removals] = [lastEdits, lastRemovals]; edits >= 0; edits--) {
-      const { isRemoval, start } = stepTo(edits, removals);
-      parts.push(linesOf("same", before.slice(start, reach[edits]![removals])));
-      if (edits === 0) break;
-      const text = isRemoval ? before[start - 1]! : after[start + edits - 2 * removals - 1]!;
-      parts.push([{ kind: isRemoval ? "removed" : "added", text }]);
-      if (isRemoval) removals--;
-    }
-    return parts.reverse().flat();
-  };
-  for (let edits = 0; edits <= EDITS_MAX; edits++) {
-    reach.push([]);
-    for (let removals = 0; removals <= edits; removals++) {
-      const shift = edits - 2 * removals;
-      let at = stepTo(edits, removals).start;
-      while (at < before.length && before[at] === after[at + shift]) at++;
-      reach[edits]!.push(at);
-      if (at === before.length && at + shift === after.length) return scriptTo(edits, removals);
-    }
-  }
-  return null;
 }
 
 function hunksOf(lines: readonly DiffLine[]): Pick<LineDiff, "hunks" | "isTruncated"> {
