@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { decodeText } from "#base/bom-decoder.ts";
 import { withoutSecrets } from "#base/redaction.ts";
-import { propertiesIn } from "#contract/client-properties.ts";
+import { propertiesIn } from "#contract/properties-parser.ts";
 import { readBytes } from "../local/files.ts";
 import { loginIn } from "./config/sasl-settings.ts";
 import { shownValue } from "./config/quoting.ts";

@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
-import { propertiesIn, propertiesText } from "./client-properties.ts";
+import { propertiesText } from "./client-properties.ts";
+import { propertiesIn } from "./properties-parser.ts";
 
 const PEM = "-----BEGIN CERTIFICATE-----\nMIIB+/==\n-----END CERTIFICATE-----\n";
 
@@ -34,4 +35,13 @@ test("what people write by hand is read as Java reads it", () => {
     ["empty", ""],
     ["twice", "2"],
   ]);
+});
+
+test.each(["\n", "\r\n", "\r"])("a name and a value continue after the line ending %j", (ending) => {
+  expect([...propertiesIn("a\\\n  b=c\\\n  d\ne=f".replaceAll("\n", ending))].join(" ")).toBe("ab,cd e,f");
+});
+
+test("a malformed escape is rejected with its line, except in a comment", () => {
+  expect(() => propertiesIn("a=b\r\npath=C:\\users\\x")).toThrow("line 2 has a malformed \\uXXXX escape");
+  expect([...propertiesIn("# C:\\users\npath=C:\\\\users")]).toEqual([["path", "C:\\users"]]);
 });

@@ -5,7 +5,7 @@ import { connect, type TLSSocket } from "node:tls";
 import { nodeHttp } from "#adapters/node-http.ts";
 import { authoritiesIn, filesOf, renewedCertificate } from "#adapters/tls/renewal.ts";
 import { processHostOf } from "#contract/process-host.ts";
-import { propertiesIn } from "#contract/client-properties.ts";
+import { propertiesIn } from "#contract/properties-parser.ts";
 import { Kafka, logLevel } from "kafkajs";
 import { until } from "#testing/until.ts";
 import { writeSecretFile } from "../../cli/local/files.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import type { AclRow } from "#contract/acls.ts";
-import { propertiesIn } from "#contract/client-properties.ts";
+import { propertiesIn } from "#contract/properties-parser.ts";
 import { passwordChanges } from "#contract/verifier.ts";
 import type { Failed, KubernetesObject } from "../../ports/kubernetes.ts";
 import type { ClusterSpec } from "../../resources/cluster.ts";
