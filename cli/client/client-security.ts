@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import { decodeText } from "#base/bom-decoder.ts";
+import { decodeText, markedEncoding } from "#base/bom-decoder.ts";
 import { withoutSecrets } from "#base/redaction.ts";
 import { propertiesIn } from "#contract/properties-parser.ts";
 import { readBytes } from "../local/files.ts";
@@ -40,8 +40,7 @@ export function clientConfigIn(file: string, limits: Pick<PropertiesFile, "direc
   if (bytes === null) throw new TidemarkError("BAD_INPUT", `${withoutSecrets(file)}: no such file`);
   const [java, unicode] = [bytes.toString("latin1"), decodeText(bytes)];
   // Java would misread a byte order mark; what it stands for is not in doubt.
-  const hasMark = /^(\u00ef\u00bb\u00bf|\u00ff\u00fe|\u00fe\u00ff)/.test(java);
-  const text = hasMark ? unicode : java;
+  const text = markedEncoding(bytes) === null ? java : unicode;
   if (text.includes("\0")) throw new TidemarkError("BAD_INPUT", `${file}: is not a properties file; save it as UTF-8`);
   if (text === unicode || !isUtf8(bytes)) return configOf(origin, text);
   // Editors write UTF-8, and so did version 0.1.0.

@@ -1,7 +1,6 @@
 import type { Agent, RequestOptions } from "node:https";
 import { open } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
-import { decodeText } from "../base/bom-decoder.ts";
 import { readBody } from "./http-question.ts";
 import { nodeHttp } from "./node-http.ts";
 
@@ -35,6 +34,8 @@ async function readSmallFile(path: string): Promise<string> {
   try {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(BYTES_MAX + 1), 0, BYTES_MAX + 1, 0);
     if (bytesRead > BYTES_MAX) throw new Error(`${path} exceeds ${BYTES_MAX} bytes`);
+    // A static import would bundle the decoding library with the code that every broker loads.
+    const { decodeText } = await import("../base/bom-decoder.ts");
     return decodeText(buffer.subarray(0, bytesRead));
   } finally {
     await file.close();

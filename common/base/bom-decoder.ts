@@ -1,15 +1,25 @@
-/** Byte order marks, with which some programs begin a file to name its encoding. */
-const marks = [
-  { encoding: "utf-8", bytes: [0xef, 0xbb, 0xbf] },
-  { encoding: "utf-16le", bytes: [0xff, 0xfe] },
-  { encoding: "utf-16be", bytes: [0xfe, 0xff] },
-] as const;
+import { isAscii } from "node:buffer";
+import { createRequire } from "node:module";
+import type * as Encodings from "@exodus/bytes/encoding-lite.js";
+
+/*
+ * Editors on Windows begin files with a byte order mark, and PowerShell writes UTF-16. Nearly all files start with
+ * ASCII instead, so the library is loaded for the first one that does not.
+ */
+
 const MARK_BYTES_MAX = 3;
 
-/**
- * Converts the text of a file to plain UTF-8, chunk by chunk. Editors on Windows begin files with a byte order mark,
- * and PowerShell writes UTF-16. Text without a mark is not changed.
- */
+const encodings = (): typeof Encodings => createRequire(import.meta.url)("@exodus/bytes/encoding-lite.js");
+
+/** The encoding that the byte order mark names; null without a mark. */
+export const markedEncoding = (bytes: Buffer): ReturnType<typeof Encodings.getBOMEncoding> =>
+  isAscii(bytes.subarray(0, 1)) ? null : encodings().getBOMEncoding(bytes);
+
+/** The text of a whole file: UTF-8, unless a byte order mark names UTF-16. */
+export const decodeText = (bytes: Buffer): string =>
+  markedEncoding(bytes) === null ? bytes.toString() : encodings().legacyHookDecode(bytes, "utf-8");
+
+/** Removes the byte order mark of a stream, and converts UTF-16 to UTF-8. All other bytes are passed unchanged. */
 export class BomDecoder {
   /** The first bytes, until there are enough to find a mark. Null afterwards. */
   #head: Buffer | null = Buffer.alloc(0);
@@ -31,19 +41,14 @@ export class BomDecoder {
   #begin(): Buffer {
     const head = this.#head ?? Buffer.alloc(0);
     this.#head = null;
-    const mark = marks.find(({ bytes }) => bytes.every((byte, at) => head[at] === byte));
-    if (mark === undefined) return head;
-    if (mark.encoding !== "utf-8") this.#decoder = new TextDecoder(mark.encoding, { ignoreBOM: true });
-    return this.#decoded(head.subarray(mark.bytes.length));
+    const encoding = markedEncoding(head);
+    if (encoding === null) return head;
+    if (encoding === "utf-8") return head.subarray(MARK_BYTES_MAX);
+    this.#decoder = new TextDecoder(encoding);
+    return this.#decoded(head);
   }
 
   #decoded(chunk: Buffer): Buffer {
     return this.#decoder === null ? chunk : Buffer.from(this.#decoder.decode(chunk, { stream: true }));
   }
-}
-
-/** Converts a whole file. */
-export function decodeText(bytes: Buffer): string {
-  const text = new BomDecoder();
-  return Buffer.concat([text.push(bytes), text.end()]).toString();
 }

@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import { decodeText } from "../../base/bom-decoder.ts";
 import type { Clock } from "../../base/clock.ts";
 import { ObjectStoreError } from "../../ports/object-store.ts";
 
@@ -10,8 +11,7 @@ export const denied = (message: string): ObjectStoreError => new ObjectStoreErro
 /** Without a byte order mark and surrounding white space, which editors and `echo` add. Empty if it is missing. */
 export async function textOf(file: string): Promise<string> {
   try {
-    const bytes = await readFile(file);
-    return bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf16le" : "utf8").trim();
+    return decodeText(await readFile(file)).trim();
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ENOENT") return "";
