@@ -1,4 +1,4 @@
-import { instantMs } from "#base/instant.ts";
+import { instantMs } from "#base/parse-instant.ts";
 import type { Format } from "../media-types.ts";
 import { formatIn } from "../query.ts";
 import { badRequest, isApiError, type ApiError } from "../api-error.ts";

@@ -1,5 +1,5 @@
 import type { V1Deployment, V1Pod } from "@kubernetes/client-node";
-import { instantMs } from "#base/instant.ts";
+import { instantMs } from "#base/parse-instant.ts";
 import { fieldsOf, type KubernetesObject, objectNameOf } from "../../../ports/kubernetes.ts";
 import { kubectlSelectorOf } from "../../../specs/component.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
