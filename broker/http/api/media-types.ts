@@ -1,3 +1,4 @@
+import Negotiator from "negotiator";
 import { notAcceptable, type ApiError, unsupportedMediaType } from "./api-error.ts";
 
 /** How keys and values stand in JSON: as JSON, in base64, or as text. */
@@ -13,7 +14,8 @@ const formatsByType: ReadonlyMap<string, Format> = new Map([
   ["application/vnd.kafka+json", "binary"],
   ["application/json", "binary"],
 ]);
-const EMBEDDED = /^application\/vnd\.kafka\.\w+\.v2\+json$/;
+const EMBEDDED = /application\/vnd\.kafka\.\w+\.v2\+json/gi;
+const PARAMETERS_BUT_Q = /;(?!\s*q=)[^;,]*/gi;
 const NDJSON_TYPES: ReadonlySet<string> = new Set(["application/x-ndjson", "application/ndjson", "application/jsonl"]);
 
 /** Types of answers, the preferred one first. */
@@ -80,23 +82,13 @@ function plainType({ contentType = "", contentEncoding = "identity" }: BodyHeade
   return type;
 }
 
-/** The first of the `served` types that a request's Accept header allows. */
+/** The one of the `served` types that a request's Accept header ranks highest; the first if it has no preference. */
 export function acceptedOf(accept: string | undefined, served: readonly string[]): string | ApiError {
   if (accept === undefined || accept.trim() === "") return served[0]!;
-  const ranges = accept
-    .split(",")
-    .map((range) => range.split(";").map((part) => part.trim().toLowerCase()))
-    .filter(([, ...parameters]) => !parameters.some((one) => /^q=0(\.0*)?$/.test(one)))
-    .map(([type = ""]) => type);
-  const found = served.find((type) => ranges.some((range) => takes(range, type)));
-  return found ?? notAcceptable(served.join(" or "));
-}
-
-function takes(range: string, type: string): boolean {
-  if (range === "*/*" || range === type) return true;
-  // Some clients put the type of their produce requests into Accept, though answers hold no records.
-  if (EMBEDDED.test(range) && type === V2) return true;
-  return range.endsWith("/*") && type.startsWith(range.slice(0, -1));
+  // Clients add parameters such as `charset`, which the served types lack and would not match. Some clients put the
+  // type of their produce requests into Accept, though responses hold no records.
+  const ranges = accept.replace(PARAMETERS_BUT_Q, "").replace(EMBEDDED, V2);
+  return new Negotiator({ headers: { accept: ranges } }).mediaType([...served]) ?? notAcceptable(served.join(" or "));
 }
 
 /** The type of an answer that is no stream. */

@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { extname } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
+import Negotiator from "negotiator";
 import { pathOf, type Routes, startingWith } from "#adapters/express-router.ts";
 import { ProblemError } from "../../api/problem.ts";
 import { HttpError } from "../http/problems.ts";
@@ -97,7 +98,7 @@ export class Site {
   async #sendAsset(name: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const file = (await this.#loaded()).files.get(name);
     if (file === undefined) throw new ProblemError({ kind: "not-found", message: "no such asset; reload the page" });
-    const isGzipped = /\bgzip\b(?!\s*;\s*q=0(?![.\d]*[1-9]))/i.test(String(request.headers["accept-encoding"]));
+    const isGzipped = new Negotiator(request).encoding(["gzip", "identity"]) === "gzip";
     response.setHeader("cache-control", "public, max-age=31536000, immutable").setHeader("vary", "accept-encoding");
     if (isGzipped) response.setHeader("content-encoding", "gzip");
     const type = CONTENT_TYPES[extname(name)] ?? "application/octet-stream";
