@@ -1,16 +1,20 @@
 import { createHash } from "node:crypto";
+import { LRUCache } from "lru-cache";
 import type { ThreadCharge } from "#contract/registry.ts";
 import type { SchemaJob, SchemaJobResult, SchemaWorker } from "#schemas/job-types.ts";
 
 const CHARACTERS_MAX = 2 * 1024 * 1024;
 const ENTRY_CHARACTERS = 256;
 
+type Done = SchemaJobResult & { kind: "done" };
+
+const charactersOf = ({ value }: Done): number =>
+  ENTRY_CHARACTERS + (typeof value === "string" ? value : "text" in value ? value.text : "").length;
+
 /** Remembers recent results by a hash of their input: every starting producer registers its schema again. */
 export class CachedWorker {
   readonly #worker: SchemaWorker;
-  /** The least recently used result is the first. */
-  readonly #results = new Map<string, { readonly result: SchemaJobResult; readonly characters: number }>();
-  #characters = 0;
+  readonly #results = new LRUCache<string, Done>({ maxSize: CHARACTERS_MAX, sizeCalculation: charactersOf });
 
   constructor(worker: SchemaWorker) {
     this.#worker = worker;
@@ -19,22 +23,9 @@ export class CachedWorker {
   async run<Job extends SchemaJob>(job: Job, charge?: ThreadCharge): Promise<SchemaJobResult<Job>> {
     if (job.kind === "compare") return this.#worker.run(job, charge);
     const key = keyOf(job);
-    const result: SchemaJobResult = this.#results.get(key)?.result ?? (await this.#worker.run(job, charge));
-    if (result.kind === "done") this.#remember(key, result);
+    const result: SchemaJobResult = this.#results.get(key) ?? (await this.#worker.run(job, charge));
+    if (result.kind === "done") this.#results.set(key, result);
     return result as SchemaJobResult<Job>;
-  }
-
-  #remember(key: string, result: SchemaJobResult & { kind: "done" }): void {
-    const { value } = result;
-    const text = typeof value === "string" ? value : "text" in value ? value.text : "";
-    const characters = ENTRY_CHARACTERS + text.length;
-    if (!this.#results.delete(key)) this.#characters += characters;
-    this.#results.set(key, { result, characters });
-    for (const [oldest, entry] of this.#results) {
-      if (this.#characters <= CHARACTERS_MAX) return;
-      this.#results.delete(oldest);
-      this.#characters -= entry.characters;
-    }
   }
 }
 

@@ -1,3 +1,4 @@
+import { LRUCache } from "lru-cache";
 import { NO_EPOCH, type Offset, partitionKey } from "#base/ids.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import type { ManifestId, RemoteState } from "../../storage/remote/remote-state.ts";
@@ -39,25 +40,26 @@ const entriesOf = ({ segments, epochs }: Manifest): number => MANIFEST_ENTRIES +
 /** One manifest for each recently used partition. The one that was added last is kept whatever its size. */
 export class ManifestCache {
   readonly #options: ManifestCacheOptions;
-  /** Least recently used first. */
-  readonly #cached = new Map<string, Cached>();
+  readonly #cached: LRUCache<string, Cached>;
   /** By the key of the manifest. */
   readonly #loading = new Map<string, Promise<Manifest | null>>();
-  #entries = 0;
 
   constructor(options: ManifestCacheOptions) {
     this.#options = options;
+    const maxSize = options.entriesMax ?? ENTRIES_MAX;
+    // The cache does not store an entry that counts as more than its maximum size.
+    this.#cached = new LRUCache({ maxSize, sizeCalculation: ({ manifest }) => Math.min(entriesOf(manifest), maxSize) });
   }
 
   /** The cached manifest of the partition, whichever it is. */
   peek(partition: PartitionRef): Manifest | null {
-    return this.#use(partition)?.manifest ?? null;
+    return this.#cached.get(partitionKey(partition))?.manifest ?? null;
   }
 
   /** What `load` would return without a request; otherwise null. */
   current(replica: TieredPartition): Manifest | null {
     const { remote } = replica.log;
-    const cached = this.#use(replica);
+    const cached = this.#cached.get(partitionKey(replica));
     if (remote === null || cached === undefined) return null;
     const { manifest, wanted } = cached;
     if (isSameManifest(wanted, remote.manifest)) return manifest;
@@ -87,11 +89,11 @@ export class ManifestCache {
 
   /** Caches a confirmed manifest. */
   put(partition: PartitionRef, manifest: Manifest): void {
-    this.#add(partition, { manifest, wanted: manifest.id });
+    this.#cached.set(partitionKey(partition), { manifest, wanted: manifest.id });
   }
 
   forget(partition: PartitionRef): void {
-    this.#remove(partitionKey(partition));
+    this.#cached.delete(partitionKey(partition));
   }
 
   /** Downloads exactly this manifest, and does not cache it. Rejects with ObjectStoreError. */
@@ -117,7 +119,9 @@ export class ManifestCache {
     const named = await this.get(replica, remote.manifest);
     const manifest = typeof named === "string" ? await this.#substitute(replica, remote) : named;
     // `put` may have added a newer manifest in the meantime.
-    if (manifest !== null && this.current(replica) === null) this.#add(replica, { manifest, wanted: remote.manifest });
+    if (manifest !== null && this.current(replica) === null) {
+      this.#cached.set(partitionKey(replica), { manifest, wanted: remote.manifest });
+    }
     return manifest;
   }
 
@@ -131,33 +135,6 @@ export class ManifestCache {
       if (typeof manifest !== "string" && agreesWith(manifest, remote)) return manifest;
     }
     return null;
-  }
-
-  #use(partition: PartitionRef): Cached | undefined {
-    const key = partitionKey(partition);
-    const cached = this.#cached.get(key);
-    if (cached === undefined) return undefined;
-    this.#cached.delete(key);
-    this.#cached.set(key, cached);
-    return cached;
-  }
-
-  #add(partition: PartitionRef, cached: Cached): void {
-    const key = partitionKey(partition);
-    this.#remove(key);
-    this.#entries += entriesOf(cached.manifest);
-    for (const oldest of this.#cached.keys()) {
-      if (this.#entries <= (this.#options.entriesMax ?? ENTRIES_MAX)) break;
-      this.#remove(oldest);
-    }
-    this.#cached.set(key, cached);
-  }
-
-  #remove(key: string): void {
-    const cached = this.#cached.get(key);
-    if (cached === undefined) return;
-    this.#cached.delete(key);
-    this.#entries -= entriesOf(cached.manifest);
   }
 }
 

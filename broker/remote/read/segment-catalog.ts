@@ -1,3 +1,4 @@
+import { LRUCache } from "lru-cache";
 import type { Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { type ObjectStore, ObjectStoreError } from "#ports/object-store.ts";
@@ -48,17 +49,20 @@ const indexBytesOf = ({ endOffsets, aborted }: SegmentIndex): number =>
 export class SegmentCatalog<Replica extends ReadReplica> {
   /** The number of objects that were found missing or damaged. */
   badObjects = 0;
-  indexBytes = 0;
   readonly #options: CatalogOptions<Replica>;
-  readonly #indexBytesMax: number;
-  /** By key, least recently used first. */
-  readonly #indexes = new Map<string, SegmentIndex>();
+  readonly #indexes: LRUCache<string, SegmentIndex>;
   readonly #loading = new Map<string, Promise<SegmentIndex>>();
   readonly #reported = new Set<string>();
 
   constructor(options: CatalogOptions<Replica>, indexBytesMax: number) {
     this.#options = options;
-    this.#indexBytesMax = indexBytesMax;
+    // The newest index is kept whatever its size, or each read of its segment would download it again.
+    const sizeCalculation = (index: SegmentIndex): number => Math.min(indexBytesOf(index), indexBytesMax);
+    this.#indexes = new LRUCache({ maxSize: indexBytesMax, sizeCalculation });
+  }
+
+  get indexBytes(): number {
+    return this.#indexes.calculatedSize;
   }
 
   /**
@@ -112,11 +116,7 @@ export class SegmentCatalog<Replica extends ReadReplica> {
   async indexOf(replica: Replica, segment: RemoteSegment): Promise<IndexedSegment> {
     const key = this.#options.keys.segment(replica, segment);
     const cached = this.#indexes.get(key);
-    if (cached !== undefined) {
-      this.#indexes.delete(key);
-      this.#indexes.set(key, cached);
-      return { key, index: cached };
-    }
+    if (cached !== undefined) return { key, index: cached };
     const loading = this.#loading.get(key) ?? this.#load(key, segment).finally(() => this.#loading.delete(key));
     this.#loading.set(key, loading);
     return { key, index: await loading };
@@ -124,12 +124,6 @@ export class SegmentCatalog<Replica extends ReadReplica> {
 
   async #load(key: string, segment: RemoteSegment): Promise<SegmentIndex> {
     const index = await readIndex(this.#options.store, { key, segment });
-    this.indexBytes += indexBytesOf(index);
-    for (const [oldKey, old] of this.#indexes) {
-      if (this.indexBytes <= this.#indexBytesMax) break;
-      this.#indexes.delete(oldKey);
-      this.indexBytes -= indexBytesOf(old);
-    }
     this.#indexes.set(key, index);
     return index;
   }
