@@ -14,7 +14,7 @@ test("a package that is loaded at its first use is part of what is built", async
   expect(text).not.toMatch(/\(import\.meta\.url\)\("re2js"\)/);
 });
 
-test("a broker loads jose only for OAuth, and tiering and cloud libraries only with an object store", async () => {
+test("a broker loads the libraries of a feature, such as OAuth or tiering, only if the feature is used", async () => {
   const { outputs } = (await bundle(root, ["broker/process/serve.ts"])).inputs;
   const has = (files: Iterable<string>, part: string): boolean =>
     [...files].some((file) => Object.keys(outputs[file]?.inputs ?? {}).some((input) => input.includes(part)));
@@ -26,8 +26,17 @@ test("a broker loads jose only for OAuth, and tiering and cloud libraries only w
   expect(loadedAtStart.size).toBeGreaterThan(1);
   expect(has(Object.keys(outputs), "node_modules/gcp-metadata/")).toBe(false);
   expect(has(Object.keys(outputs), "object-store/policies/")).toBe(false);
-  const libraries = ["jose", "@aws-sdk", "@azure", "google-auth-library"].map((name) => `node_modules/${name}/`);
-  for (const part of [...libraries, "broker/tiering/tiering-service"]) {
+  const libraries = [
+    "jose",
+    "@aws-sdk",
+    "@azure",
+    "google-auth-library",
+    "@exodus/bytes",
+    "lru-cache",
+    "negotiator",
+    "temporal-polyfill",
+  ];
+  for (const part of [...libraries.map((name) => `node_modules/${name}/`), "broker/tiering/tiering-service"]) {
     expect([part, has(Object.keys(outputs), part), has(loadedAtStart, part)]).toEqual([part, true, false]);
   }
 });
