@@ -14,10 +14,10 @@ function setUp() {
   const credentials = new ClusterCredentials({ clock, logger: silent }, ({ name }) => secrets.get(name) ?? null);
   let version = 0;
   /** Writes a new certificate into a Cluster's Secret, and returns the credentials that the operator then uses. */
-  const issue = (name: string, { isDamaged = false } = {}) => {
+  const issue = async (name: string, { isDamaged = false } = {}) => {
     const [host, nowMs] = [clusterHostOf({ namespace: "apps", name }), clock.now()];
-    const authorities = issuer.renewAuthorities(null, { name: "CA", nowMs });
-    const files = issuer.renewCertificate(null, { authorities, name, hosts: [host], nowMs });
+    const authorities = await issuer.renewAuthorities(null, { name: "CA", nowMs });
+    const files = await issuer.renewCertificate(null, { authorities, name, hosts: [host], nowMs });
     const data = { "tls.crt": btoa(files.chain), "tls.key": btoa(files.key), "ca.crt": btoa(files.authorities) };
     const metadata = { name: namesOf(name).certificate, resourceVersion: String(++version) };
     secrets.set(metadata.name, { apiVersion: "v1", kind: "Secret", metadata, data: isDamaged ? {} : data });
@@ -26,19 +26,19 @@ function setUp() {
   return { clock, secrets, issue };
 }
 
-test("a renewed certificate is used without a restart, and a damaged one is not", () => {
+test("a renewed certificate is used without a restart, and a damaged one is not", async () => {
   const { clock, issue } = setUp();
-  const first = issue("shop")!;
+  const first = (await issue("shop"))!;
   clock.jump(61 * 86_400_000);
-  const renewed = issue("shop")!;
+  const renewed = (await issue("shop"))!;
   expect(renewed.validToMs).toBeGreaterThan(first.validToMs);
-  expect(issue("shop", { isDamaged: true })).toBe(renewed);
+  expect(await issue("shop", { isDamaged: true })).toBe(renewed);
 });
 
-test("the credentials of a deleted Cluster are dropped when other credentials are loaded", () => {
+test("the credentials of a deleted Cluster are dropped when other credentials are loaded", async () => {
   const { secrets, issue } = setUp();
-  expect(issue("shop")).not.toBeNull();
+  expect(await issue("shop")).not.toBeNull();
   secrets.clear();
-  issue("other");
-  expect(issue("shop", { isDamaged: true })).toBeNull();
+  await issue("other");
+  expect(await issue("shop", { isDamaged: true })).toBeNull();
 });

@@ -17,15 +17,15 @@ class Today extends FakeClock {
   }
 }
 
-const authority = authorityOf("clients");
+const authority = await authorityOf("clients");
 let versions = 0;
 
 /** As the kubelet writes a Secret whose files are in folders. */
-function mount(volume: string, hosts: readonly string[]): void {
+async function mount(volume: string, hosts: readonly string[]): Promise<void> {
   const version = `..version-${++versions}`;
   const folder = path.join(volume, version, "outside");
   mkdirSync(folder, { recursive: true });
-  const { certificate, key } = newCertificate(authority, { name: "shop", hosts, validity: thisHour() });
+  const { certificate, key } = await newCertificate(authority, { name: "shop", hosts, validity: thisHour() });
   writeFileSync(path.join(folder, "tls.crt"), certificate);
   writeFileSync(path.join(folder, "tls.key"), key);
   writeFileSync(path.join(folder, "ca.crt"), "");
@@ -39,7 +39,7 @@ const outside = { name: "outside", tls: { awaitsHost: true }, advertisedHost: "1
 
 test("a broker on a new node starts once its certificate is valid for that node", async () => {
   const volume = path.join(root, "moved");
-  mount(volume, ["192.0.2.1"]);
+  await mount(volume, ["192.0.2.1"]);
   const ports = { clock: new Today(), logger: silent };
   const plain = { name: "plain", tls: null, advertisedHost: "x" };
   const certificates = listenerCertificates(volume, { listeners: [plain, outside], api: null }, ports);
@@ -48,7 +48,7 @@ test("a broker on a new node starts once its certificate is valid for that node"
   const certified = whenCertified([plain, outside], certificates, ports).then(() => (isCertified = true));
   await ports.clock.advance(6000);
   expect(isCertified).toBe(false);
-  mount(volume, ["192.0.2.1", "192.0.2.7"]);
+  await mount(volume, ["192.0.2.1", "192.0.2.7"]);
   await ports.clock.advance(6000);
   expect(isCertified).toBe(true);
   await certified;

@@ -60,9 +60,9 @@ test("a token is read from its file at each login, because another process renew
   expect(login !== undefined && "token" in login && (await login.token())).toBe("second");
 });
 
-test("a certificate of the client's own stands in the file, or in one that it names", () => {
+test("a certificate of the client's own stands in the file, or in one that it names", async () => {
   const ssl = ["security.protocol=SSL", "ssl.keystore.type=PEM"];
-  const { chain: cert, key } = processFiles(authorityOf("ca"));
+  const { chain: cert, key } = await processFiles(await authorityOf("ca"));
   const parts = [`ssl.keystore.certificate.chain=${cert}`, `ssl.keystore.key=${key}`].map((line) =>
     line.replaceAll("\n", " "),
   );

@@ -17,9 +17,10 @@ afterEach(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const ca = authorityOf("ca");
+const ca = await authorityOf("ca");
 const EXPIRED = { fromMs: Date.now() - 7_200_000, toMs: Date.now() - 3_600_000 };
-const issued = (hosts: string[], validity = thisHour()): KeyPair => newCertificate(ca, { name: "x", hosts, validity });
+const issued = (hosts: string[], validity = thisHour()): Promise<KeyPair> =>
+  newCertificate(ca, { name: "x", hosts, validity });
 const TRUST = {
   "security.protocol": "SSL",
   "ssl.truststore.type": "PEM",
@@ -52,7 +53,8 @@ async function failureAt(server: Server, settings: Record<string, string>, host 
   return { message: Error.isError(error) ? error.message : "", connections };
 }
 
-const valid = (): KeyPair => issued(["127.0.0.1"]);
+const valid = await issued(["127.0.0.1"]);
+const [expired, misnamed] = [await issued(["127.0.0.1"], EXPIRED), await issued(["other.test"])];
 const own = ({ certificate, key }: KeyPair) => ({
   ...TRUST,
   "ssl.keystore.type": "PEM",
@@ -66,13 +68,13 @@ const http = (socket: Socket): void =>
     .end("HTTP/1.1 400 Bad Request\r\n\r\n");
 
 test.each<[string, () => Server, Record<string, string>]>([
-  ["the listener requires TLS", () => tlsServer(valid()), {}],
+  ["the listener requires TLS", () => tlsServer(valid), {}],
   ["the listener does not use TLS", () => createServer(respond), TRUST],
-  ["not signed by a trusted CA", () => tlsServer(valid()), { "security.protocol": "SSL" }],
-  ["the broker's certificate or its CA has expired", () => tlsServer(issued(["127.0.0.1"], EXPIRED)), TRUST],
-  ["not valid for this host", () => tlsServer(issued(["other.test"])), TRUST],
-  ["requires a client certificate", () => tlsServer(valid(), { requestCert: true }), TRUST],
-  ["the client certificate expired", () => tlsServer(valid(), { requestCert: true }), own(issued([], EXPIRED))],
+  ["not signed by a trusted CA", () => tlsServer(valid), { "security.protocol": "SSL" }],
+  ["the broker's certificate or its CA has expired", () => tlsServer(expired), TRUST],
+  ["not valid for this host", () => tlsServer(misnamed), TRUST],
+  ["requires a client certificate", () => tlsServer(valid, { requestCert: true }), TRUST],
+  ["the client certificate expired", () => tlsServer(valid, { requestCert: true }), own(await issued([], EXPIRED))],
   ["does not speak the Kafka protocol", () => createServer(http), {}],
   ["exceeds the limit", () => createServer(respond), {}],
 ])("a command reports without retries: %s", async (cause, server, settings) => {
@@ -84,7 +86,7 @@ test.each<[string, () => Server, Record<string, string>]>([
 
 test("every TLS connection names its host, as proxies that route by SNI require", async () => {
   const names: unknown[] = [];
-  const server = tlsServer(issued(["localhost"]));
+  const server = tlsServer(await issued(["localhost"]));
   server.on("secureConnection", ({ servername }: { servername: unknown }) => names.push(servername));
   await failureAt(server, TRUST, "localhost");
   expect(names).toEqual(["localhost", "localhost"]);

@@ -50,8 +50,8 @@ test("a file without credentials is rejected without being quoted", () => {
   );
 });
 
-test("the CA file must hold a certificate, for an https URL", () => {
-  const schemaRegistryCaFile = fileOf(authorityOf("registry").certificate);
+test("the CA file must hold a certificate, for an https URL", async () => {
+  const schemaRegistryCaFile = fileOf((await authorityOf("registry")).certificate);
   expect(registrySettings({ schemaRegistry, schemaRegistryCaFile })?.ca).toContain("BEGIN CERTIFICATE");
   expect(() => registrySettings({ schemaRegistry: "http://a", schemaRegistryCaFile })).toThrow("requires an https URL");
   expect(() => registrySettings({ schemaRegistryCaFile })).toThrow("requires --schema-registry");

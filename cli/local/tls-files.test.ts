@@ -11,12 +11,12 @@ afterAll(() => {
   rmSync(data, { recursive: true });
 });
 
-test("a local cluster that was stopped until its certificate expired gets a new one from the same CA", () => {
-  renewTls(data, "local");
+test("a local cluster that was stopped until its certificate expired gets a new one from the same CA", async () => {
+  await renewTls(data, "local");
   const trusted = caCertificatesOf(data);
   jest.useFakeTimers({ now: Date.now() + 200 * DAY_MS });
   expect(() => credentialsIn(data)).toThrow("expired");
-  renewTls(data, "local");
+  await renewTls(data, "local");
   expect(credentialsIn(data)?.validToMs).toBeGreaterThan(Date.now() + 60 * DAY_MS);
   expect(caCertificatesOf(data)).toBe(trusted);
 });

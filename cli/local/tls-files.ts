@@ -66,11 +66,11 @@ export function caCertificatesOf(data: string): string | null {
  * @returns true if no CA was intact: clients must be given the new CA certificate.
  * @throws TidemarkError DISK_FULL, DISK_FAILED
  */
-export function renewTls(
+export async function renewTls(
   data: string,
   name: string,
   { checksKey = true, advertisedHosts = [] }: { checksKey?: boolean; advertisedHosts?: readonly string[] } = {},
-): boolean {
+): Promise<boolean> {
   const folder = folderOf(data);
   const nowMs = Date.now();
   const hadCa = tlsFolderOf(data) !== null;
@@ -79,11 +79,11 @@ export function renewTls(
     if (readText(file)?.trimEnd() !== text.trimEnd()) writeSecretFile(file, text.trimEnd());
   };
   const held = authoritiesIn(readText(path.join(folder, CA_FILE)) ?? "").filter(isIntactCa);
-  const authorities = renewedAuthorities(held, { name: `Tidemark ${name}`, nowMs });
+  const authorities = await renewedAuthorities(held, { name: `Tidemark ${name}`, nowMs });
   const hosts = [...new Set([processHostOf(name), ...HOSTS, ...advertisedHosts])];
   const stored = certificateIn(folder);
   const isUsable = stored !== null && (!checksKey || isKeyOfCertificate(stored));
-  const own = renewedCertificate(isUsable ? stored : null, {
+  const own = await renewedCertificate(isUsable ? stored : null, {
     authorities,
     name,
     hosts,

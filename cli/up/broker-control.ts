@@ -58,7 +58,7 @@ async function act(cluster: ControlledCluster, action: BrokerAction, id: number)
   await supervised.stop(TIMEOUT_MS);
   if (action !== "restart") return;
   throwIfStopping(cluster);
-  supervised.startAfterStop();
+  await supervised.startAfterStop();
   return whenInSync(cluster, id);
 }
 

@@ -38,6 +38,8 @@ interface ProcessesHost extends ClusterLinks {
   onLogFile(file: string): void;
   /** Called before every start of a process. An error delays that start. */
   prepare(): void;
+  /** Awaited before a process is started again. An error delays that start. */
+  beforeRestart(): Promise<void>;
   /** The pid or the incarnation of a process has changed. */
   onChange(): void;
   /** Whether the cluster is starting. A process that exits with an error then fails the start. */
@@ -93,10 +95,10 @@ export class ClusterProcesses {
     }
   }
 
-  startDead(): void {
+  async startDead(): Promise<void> {
     for (const { process } of this.#brokers) {
       // Scripts that send SIGUSR2 wait for this line.
-      if (process.startIfDown()) this.#host.say(`${process.options.name} is started again`);
+      if (await process.startIfDown()) this.#host.say(`${process.options.name} is started again`);
     }
   }
 
@@ -153,6 +155,7 @@ export class ClusterProcesses {
         this.#host.prepare();
         this.#files.restore(id ?? -1);
       },
+      beforeRestart: () => this.#host.beforeRestart(),
       onError: (reason) => this.#host.say(`cannot start ${name}: ${reason}; retrying`),
       onChange: () => this.#onChange(member),
       onGone: (gone) => this.#onGone(member, gone),

@@ -80,8 +80,8 @@ test("a cluster.json or a token that cannot be used counts as missing", () => {
   expect(tokenIn(at("token"))).toBeNull();
 });
 
-test.each(["tls.key", "tls.crt", "ca.crt", "authorities.pem"])("a damaged or missing %s is replaced", (name) => {
-  renewTls(folder, "local");
+test.each(["tls.key", "tls.crt", "ca.crt", "authorities.pem"])("a damaged or missing %s is replaced", async (name) => {
+  await renewTls(folder, "local");
   const file = at("tls", name);
   const damages = [60, 100, 130, 200].map((back) => () => {
     const content = readFileSync(file);
@@ -90,7 +90,7 @@ test.each(["tls.key", "tls.crt", "ca.crt", "authorities.pem"])("a damaged or mis
   for (const damage of [...damages, () => rmSync(file)]) {
     const trusted = readFileSync(at("tls", "ca.crt"), "utf8");
     damage();
-    const isNewCa = renewTls(folder, "local");
+    const isNewCa = await renewTls(folder, "local");
     expect(credentialsIn(folder)).not.toBeNull();
     expect(readFileSync(at("tls", "ca.crt"), "utf8") !== trusted).toBe(isNewCa);
     if (name !== "authorities.pem") expect(isNewCa).toBe(false);

@@ -107,8 +107,8 @@ export class LocalAccess {
    * The file with settings for Kafka clients; null when they need none.
    * @throws TidemarkError FOLDER_IN_USE for running processes without TLS. DISK_FULL, DISK_FAILED.
    */
-  begin(start: TlsStart, bootstrap: string): string | null {
-    this.#tls.begin(start, this.#asksForTls);
+  async begin(start: TlsStart, bootstrap: string): Promise<string | null> {
+    await this.#tls.begin(start, this.#asksForTls);
     return writeClientFile(this.#folder, bootstrap);
   }
 
@@ -127,8 +127,8 @@ export class LocalAccess {
   }
 
   /** Replaces certificates that are damaged or about to expire. @throws TidemarkError DISK_FULL, DISK_FAILED */
-  renewTls(options: { checksKey: boolean }): void {
-    this.#tls.renew(options);
+  renewTls(options: { checksKey: boolean }): Promise<void> {
+    return this.#tls.renew(options);
   }
 
   /** What every listener uses. Valid after `plan`. */

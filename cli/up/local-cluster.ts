@@ -124,6 +124,7 @@ export class LocalCluster {
       ...this.#links,
       onLogFile: ports.onLogFile,
       prepare: () => this.#prepare(),
+      beforeRestart: () => this.#repairTls(),
       onChange: () => this.#writeClusterFile(),
       isStarting: () => this.#startFault !== null,
       failStart: (error) => this.#startFault?.(error),
@@ -184,7 +185,8 @@ export class LocalCluster {
     if (this.#options.recovers && adoptable.has(-1)) rejectStray(-1, running?.controller.pid, "and does not recover");
     await this.#plan(identity, adoptable);
     const { hosts, configured: listeners } = this.#listeners;
-    const clientConfig = this.#access.begin({ isRunning: adoptable.size > 0, name: this.#name, hosts }, this.bootstrap);
+    const tls = { isRunning: adoptable.size > 0, name: this.#name, hosts };
+    const clientConfig = await this.#access.begin(tls, this.bootstrap);
     const planned = {
       brokers: this.#ports.kafka.length,
       config: this.#settings.config,
@@ -256,12 +258,16 @@ export class LocalCluster {
     }
     for (const part of ["logs", "run"]) makeFolder(this.#path(part));
     this.#token.restore();
-    this.#access.renewTls({ checksKey: true });
+  }
+
+  /** `#prepare` reports a missing or empty directory, which must not get a new CA. */
+  async #repairTls(): Promise<void> {
+    if (readIdentity(this.#path(IDENTITY_FILE)) !== null) await this.#access.renewTls({ checksKey: true });
   }
 
   /** Starts every broker that is down (`--no-restart` leaves them so). */
   startDead(): void {
-    this.#processes.startDead();
+    void this.#processes.startDead();
   }
 
   /** Stops the processes cleanly. Safe to call at any time after `start`. */
@@ -379,7 +385,7 @@ export class LocalCluster {
   async #watchRunning(): Promise<void> {
     if (readIdentity(this.#path(IDENTITY_FILE)) !== null) {
       this.#token.restore();
-      this.#access.renewTls({ checksKey: false });
+      await this.#access.renewTls({ checksKey: false });
       if (!this.#isStopping) this.#writeClusterFile();
     }
     const standing = await controllerStanding(this.#controllerAt());

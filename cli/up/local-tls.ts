@@ -16,6 +16,7 @@ export class LocalTls {
   /** Null: the cluster does not speak TLS. */
   #name: string | null = null;
   #advertisedHosts: readonly string[] = [];
+  #lastRenewal: Promise<void> = Promise.resolve();
 
   constructor(folder: string, say: (line: string) => void) {
     this.#say = say;
@@ -27,7 +28,7 @@ export class LocalTls {
    * @param asks  what asks for TLS, for messages; null: nothing does.
    * @throws TidemarkError FOLDER_IN_USE for running processes without TLS. DISK_FULL, DISK_FAILED.
    */
-  begin({ isRunning, name, hosts }: TlsStart, asks: string | null): void {
+  async begin({ isRunning, name, hosts }: TlsStart, asks: string | null): Promise<void> {
     const isKnown = tlsFolderOf(this.#folder) !== null;
     if (!isKnown && asks === null) return;
     if (!isKnown && isRunning) {
@@ -36,13 +37,20 @@ export class LocalTls {
     }
     this.#name = name;
     this.#advertisedHosts = hosts;
-    this.renew({ checksKey: true });
+    await this.renew({ checksKey: true });
   }
 
   /** Renews certificates that are about to expire. @throws TidemarkError DISK_FULL, DISK_FAILED */
-  renew({ checksKey }: { checksKey: boolean }): void {
+  renew(options: { checksKey: boolean }): Promise<void> {
+    // Concurrent renewals would each replace a damaged CA with a different one.
+    const next = (): Promise<void> => this.#renew(options);
+    this.#lastRenewal = this.#lastRenewal.then(next, next);
+    return this.#lastRenewal;
+  }
+
+  async #renew({ checksKey }: { checksKey: boolean }): Promise<void> {
     const options = { checksKey, advertisedHosts: this.#advertisedHosts };
-    if (this.#name === null || !renewTls(this.#folder, this.#name, options)) return;
+    if (this.#name === null || !(await renewTls(this.#folder, this.#name, options))) return;
     const folder = path.join(this.#folder, "tls");
     this.#say(`warning: the CA in ${folder} was missing or damaged and has been replaced; give clients the new ca.crt`);
   }

@@ -11,6 +11,8 @@ interface SupervisedOptions extends ChildOptions {
   readonly restarts: boolean;
   /** Before every start: puts back what the process reads. What it throws is why there is no start. */
   prepare(): void;
+  /** Awaited before every start but the first. A rejection delays the start. */
+  beforeRestart(): Promise<void>;
   /** After every start and every end. */
   onChange(): void;
   /** It could not even be started again; that is tried until it can. Told once for each reason. */
@@ -73,16 +75,16 @@ export class SupervisedProcess {
   }
 
   /** Starts it if it is down and nothing else is about to; says whether it did. */
-  startIfDown(): boolean {
+  async startIfDown(): Promise<boolean> {
     if (this.#child !== null || this.#isStopping) return false;
     this.#again?.cancel();
     return this.#tryStart();
   }
 
   /** Starts and supervises the process again after `stop` or `kill`. */
-  startAfterStop(): void {
+  async startAfterStop(): Promise<void> {
     this.#isStopping = false;
-    this.startIfDown();
+    await this.startIfDown();
   }
 
   get isPaused(): boolean {
@@ -157,21 +159,25 @@ export class SupervisedProcess {
   #startAgain(): void {
     const isSteady = this.#clock.monotonic() - this.#startedAtMs >= STEADY_MS;
     this.#failures = isSteady ? 0 : this.#failures + 1;
-    if (this.#failures <= 1) this.#tryStart();
+    if (this.#failures <= 1) void this.#tryStart();
     else this.#startLater();
   }
 
   #startLater(): void {
-    this.#again = this.#clock.after(backoffMs(this.#failures - 1, RESTART_BACKOFF), () => this.#tryStart());
+    this.#again?.cancel();
+    this.#again = this.#clock.after(backoffMs(this.#failures - 1, RESTART_BACKOFF), () => void this.#tryStart());
   }
 
   /** Says whether it runs; otherwise that is tried again later. */
-  #tryStart(): boolean {
+  async #tryStart(): Promise<boolean> {
     try {
+      await this.options.beforeRestart();
+      if (this.#child !== null || this.#isStopping) return false;
       this.start();
       this.#trouble = "";
       return true;
     } catch (error) {
+      if (this.#isStopping) return false;
       const reason = Error.isError(error) ? error.message : String(error);
       if (reason !== this.#trouble) this.options.onError(reason);
       this.#trouble = reason;

@@ -145,7 +145,7 @@ describe("the registry", () => {
   });
 
   test("is trusted over TLS only with its CA", async () => {
-    const { chain, key, authorities } = processFiles(authorityOf("registry"));
+    const { chain, key, authorities } = await processFiles(await authorityOf("registry"));
     await using server = createServer({ cert: chain, key }, (_, response) => response.end(JSON.stringify(INT)));
     await once(server.listen(0, "127.0.0.1"), "listening");
     const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;

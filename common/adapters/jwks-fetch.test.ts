@@ -9,7 +9,7 @@ import { pathToFileURL } from "node:url";
 import { readKeys } from "./jwks-fetch.ts";
 import { authorityOf, processFiles } from "./tls/testing/certificates.ts";
 
-const authority = authorityOf("issuer");
+const authority = await authorityOf("issuer");
 let folder: string;
 let server: Server;
 let url: string;
@@ -23,7 +23,7 @@ const pages: Readonly<Record<string, (request: IncomingMessage, response: Server
 
 beforeAll(async () => {
   folder = mkdtempSync(path.join(tmpdir(), "jwks-fetch-"));
-  const { chain, key } = processFiles(authority);
+  const { chain, key } = await processFiles(authority);
   server = createServer({ cert: chain, key }, (request, response) => pages[request.url ?? ""]?.(request, response));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;

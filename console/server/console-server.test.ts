@@ -98,7 +98,10 @@ describe("the start", () => {
   });
 
   test("a renewed certificate is used without a restart, and a broken one is not", async () => {
-    const [first, second] = [processFiles(authorityOf("first")), processFiles(authorityOf("second"))];
+    const [first, second] = [
+      await processFiles(await authorityOf("first")),
+      await processFiles(await authorityOf("second")),
+    ];
     let current = { cert: first.chain, key: first.key };
     const { url } = await consoles.start({ tls: () => current });
     const login = (ca: string) => new ConsoleClient(url, { ca }).login({ kind: "anonymous" });

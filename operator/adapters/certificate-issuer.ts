@@ -8,16 +8,16 @@ const isSame = (a: CertificateFiles, b: CertificateFiles): boolean =>
 
 /** Authorities of the operator's own, one for each cluster. */
 export const certificateIssuer: CertificateIssuer = {
-  renewAuthorities(held, of) {
+  async renewAuthorities(held, of) {
     const before = authoritiesIn(held ?? "");
-    const after = renewedAuthorities(before, of);
+    const after = await renewedAuthorities(before, of);
     return after === before && held !== null ? held : textOf(after);
   },
 
-  renewCertificate(held, { authorities: text, ...of }) {
+  async renewCertificate(held, { authorities: text, ...of }) {
     const authorities = authoritiesIn(text);
     const before = held === null ? null : { certificate: held.chain, key: held.key };
-    const files = filesOf(renewedCertificate(before, { authorities, ...of }), authorities);
+    const files = filesOf(await renewedCertificate(before, { authorities, ...of }), authorities);
     return held !== null && isSame(held, files) ? held : files;
   },
 

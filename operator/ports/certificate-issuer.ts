@@ -18,7 +18,7 @@ export interface UsableCertificate {
 /** Signs the certificates of a cluster. The first two functions return what they are given if nothing is due. */
 export interface CertificateIssuer {
   /** @param held  what was returned last; null for a new cluster. The text has private keys. */
-  renewAuthorities(held: string | null, of: { readonly name: string; readonly nowMs: number }): string;
+  renewAuthorities(held: string | null, of: { readonly name: string; readonly nowMs: number }): Promise<string>;
   renewCertificate(
     held: CertificateFiles | null,
     of: {
@@ -30,7 +30,7 @@ export interface CertificateIssuer {
       /** What is held may have further IP addresses. */
       readonly mayKeepAddresses?: boolean;
     },
-  ): CertificateFiles;
+  ): Promise<CertificateFiles>;
   /** @returns in a few words why servers cannot use the files, if they cannot. */
   inspect(files: CertificateFiles, nowMs: number): UsableCertificate | string;
   /**

@@ -14,9 +14,27 @@ const unexpiredIn = (text: string, nowMs: number): X509Certificate[] =>
     .map((pem) => new X509Certificate(pem))
     .filter(({ validToDate }) => validToDate.getTime() > nowMs);
 
+/** Signing takes real time, so the world's clock waits for it. */
+function useRealIssuer({ issuer, clock }: World): void {
+  const pending: Promise<unknown>[] = [];
+  Object.assign(issuer, certificateIssuer, {
+    renewAuthorities: (held, of) => tracked(certificateIssuer.renewAuthorities(held, of)),
+    renewCertificate: (held, of) => tracked(certificateIssuer.renewCertificate(held, of)),
+  } satisfies Partial<typeof issuer>);
+  function tracked<Value>(signing: Promise<Value>): Promise<Value> {
+    pending.push(signing);
+    return signing;
+  }
+  const advance = clock.advance.bind(clock);
+  clock.advance = async (ms) => {
+    await advance(ms);
+    while (pending.length > 0) await Promise.all(pending.splice(0)).then(() => advance(0));
+  };
+}
+
 test("for eleven years, the operator renews all certificates and their CAs before they expire", async () => {
   const world = new World();
-  Object.assign(world.issuer, certificateIssuer);
+  useRealIssuer(world);
   world.clock.jump(Date.UTC(2030, 0));
   await world.start({ listeners: [{ name: "apps", port: 9092, tls: {}, authentication: { certificates: {} } }] });
   world.kubernetes.put(userObject({ authentication: { type: "Certificate" } }));

@@ -106,10 +106,10 @@ export class RollingCluster {
   }
 
   /** The options file of a process. With TLS, today's processes get another one that names their certificate. */
-  #optionsOf(name: string, by: "today's" | "the released"): string {
+  async #optionsOf(name: string, by: "today's" | "the released"): Promise<string> {
     const file = path.join(this.folder, "run", `${name}.json`);
     if (!this.#speaksTls || by !== "today's") return file;
-    renewTls(this.#certificates, "roll");
+    await renewTls(this.#certificates, "roll");
     const options = JSON.parse(readFileSync(file, "utf8")) as object;
     const other = path.join(this.#certificates, `${name}.json`);
     writeFileSync(other, JSON.stringify({ ...options, tlsFolder: tlsFolderOf(this.#certificates) }));
@@ -151,7 +151,7 @@ export class RollingCluster {
     const name = typeof who === "number" ? `${by} broker ${who}` : `${by} ${who}`;
     const [program, options] = who === "controller" ? ["controller/main.ts", who] : ["broker/main.ts", `broker-${who}`];
     const file = path.join(by === "today's" ? root : this.#released, program);
-    const args = [...NODE_FLAGS, file, this.#optionsOf(options, by)];
+    const args = [...NODE_FLAGS, file, await this.#optionsOf(options, by)];
     const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
     let lastLines: string[] = [];
     createInterface({ input: child.stdout }).on("line", (line) => {

@@ -54,19 +54,19 @@ test("a client is whom its token names, and commands take one from a file", asyn
 });
 
 test("a client is whom its certificate names, and administrators come by one", async () => {
-  const clients = authorityOf("clients");
+  const clients = await authorityOf("clients");
   const certificates = { authorities: clients.certificate, mappingRules: ["RULE:^CN=(.*)$/$1/"] };
   const superUsers = ["User:ops"];
   await start({ tls: {}, authentication: { certificates } }, { authorization: { superUsers } });
   const pairFor = (name: string) => newCertificate(clients, { name, hosts: [], validity: thisHour() });
   const config = path.join(site.folder, "ops.properties");
-  const ops = pairFor("ops");
+  const ops = await pairFor("ops");
   writeFileSync(path.join(site.folder, "ops.pem"), ops.certificate + ops.key);
   const trust = "ssl.truststore.type=PEM\nssl.truststore.location=tls/ca.crt\n";
   writeFileSync(config, `security.protocol=SSL\n${trust}ssl.keystore.type=PEM\nssl.keystore.location=ops.pem\n`);
   for (const topic of ["orders", "secrets"]) await site.json("topics", "create", topic, "--command-config", config);
   await site.json("acls", "add", "billing", "read", "--topic", "orders", "--command-config", config);
-  const { certificate: cert, key } = pairFor("billing");
+  const { certificate: cert, key } = await pairFor("billing");
   const ssl = { rejectUnauthorized: false };
   expect(await topicsSeenWith({ ssl: { ...ssl, cert, key } })).toEqual(["orders"]);
   await expect(topicsSeenWith({ ssl })).rejects.toThrow();

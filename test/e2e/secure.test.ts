@@ -101,7 +101,7 @@ test("while a certificate is renewed, open connections continue and new ones get
   const authorities = authoritiesIn(inFolder("tls", "authorities.pem"));
   const hosts = [processHostOf("local"), "localhost", "127.0.0.1", "::1"];
   const renewed = filesOf(
-    renewedCertificate(null, { authorities, name: "local", hosts, nowMs: Date.now() }),
+    await renewedCertificate(null, { authorities, name: "local", hosts, nowMs: Date.now() }),
     authorities,
   );
   writeSecretFile(path.join(site.folder, "tls", "tls.crt"), renewed.chain.trimEnd());

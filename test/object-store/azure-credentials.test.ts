@@ -14,7 +14,7 @@ let azurite: Emulator;
 beforeAll(async () => {
   scene = new CloudScene();
   issuer = await scene.startIssuer();
-  const { ca, cert, key } = loopbackCertificate();
+  const { ca, cert, key } = loopbackCertificate;
   const tls = {
     caFile: scene.write("ca.pem", ca),
     certificateFile: scene.write("cert.pem", cert),

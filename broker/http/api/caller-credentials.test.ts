@@ -16,7 +16,11 @@ import { TestBroker } from "../../testing/test-broker.ts";
 import { isApiError } from "./api-error.ts";
 import { CallerAuthenticator } from "./callers.ts";
 
-const [server, partners, staff] = [authorityOf("server"), authorityOf("partners"), authorityOf("staff")];
+const [server, partners, staff] = [
+  await authorityOf("server"),
+  await authorityOf("partners"),
+  await authorityOf("staff"),
+];
 const maker = new TokenMaker();
 const keys = { kind: "text", text: maker.jwks() } as const;
 const issuer: IssuerRules = { issuer: "i", audience: "orders", userClaim: "sub", isKubernetes: false, keys };
@@ -55,7 +59,10 @@ async function seenAs(
   const rules = { authentication, access: null, mustLogIn: true, certificateOf: clientCertificateOf };
   const callers = new CallerAuthenticator(rules, context.audit, context.logger);
   const asked = httpCertificateRules(listeners);
-  const credentials = credentialsOf({ ...processFiles(server), authorities: asked?.authorities ?? "" }, Date.now());
+  const credentials = credentialsOf(
+    { ...(await processFiles(server)), authorities: asked?.authorities ?? "" },
+    Date.now(),
+  );
   const startTls = new Handshakes(silent).with(always(credentials), {
     isBetweenProcesses: false,
     clientCertificates: asked === null ? undefined : asked.isRequired ? "required" : "requested",
@@ -70,7 +77,7 @@ async function seenAs(
     },
     { startTls },
   );
-  const own = signer && newCertificate(signer, { name: "ops", hosts: [], validity: thisHour() });
+  const own = signer && (await newCertificate(signer, { name: "ops", hosts: [], validity: thisHour() }));
   const options = { ...listener.address, agent: false, ca: server.certificate, cert: own?.certificate, key: own?.key };
   try {
     return await new Promise((resolve) => {

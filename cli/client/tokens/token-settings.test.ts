@@ -15,7 +15,7 @@ import { clientConfigIn } from "../client-security.ts";
 import { endpointOf } from "../registry-endpoints.ts";
 import { sharedToken } from "./shared-token.ts";
 
-const { chain, key, authorities } = processFiles(authorityOf("issuer"));
+const { chain, key, authorities } = await processFiles(await authorityOf("issuer"));
 const directory = mkdtempSync(path.join(tmpdir(), "token-settings-"));
 let requests: string[];
 let reply: { status: number; body: object };

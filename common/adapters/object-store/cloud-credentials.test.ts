@@ -74,8 +74,12 @@ describe.each(["azure", "gcs"] as const)("workload identity of %s", (cloud) => {
   });
 
   test("reports an untrusted certificate of the issuer", async () => {
-    const ca = authorityOf("proxy");
-    const { certificate, key } = newCertificate(ca, { name: "issuer", hosts: ["127.0.0.1"], validity: thisHour() });
+    const ca = await authorityOf("proxy");
+    const { certificate, key } = await newCertificate(ca, {
+      name: "issuer",
+      hosts: ["127.0.0.1"],
+      validity: thisHour(),
+    });
     await scene.issuer({ ca: ca.certificate, cert: certificate, key });
     await scene.startIssuer();
     const store = await scene.open(cloud, reply(200));

@@ -141,8 +141,8 @@ test("a missing credentials file is named, and no request is sent", async () => 
 });
 
 test("the endpoint is verified against the private CA, which rotates without a restart", async () => {
-  const [other, own] = [authorityOf("other"), authorityOf("own")];
-  const { certificate, key } = newCertificate(own, { name: "s3", hosts: ["127.0.0.1"], validity: thisHour() });
+  const [other, own] = [await authorityOf("other"), await authorityOf("own")];
+  const { certificate, key } = await newCertificate(own, { name: "s3", hosts: ["127.0.0.1"], validity: thisHour() });
   const caFile = path.join(directory, "ca.crt");
   const store = storeAt(await serve(ok, { cert: certificate, key }), { caFile });
   await expect(store.get("a")).rejects.toThrow(/ca\.crt is missing/);
@@ -155,8 +155,8 @@ test("the endpoint is verified against the private CA, which rotates without a r
 });
 
 test.each(["http", "https"])("concurrent downloads over %s do not overwrite each other's chunks", async (scheme) => {
-  const ca = authorityOf("own");
-  const { certificate, key } = newCertificate(ca, { name: "s3", hosts: ["127.0.0.1"], validity: thisHour() });
+  const ca = await authorityOf("own");
+  const { certificate, key } = await newCertificate(ca, { name: "s3", hosts: ["127.0.0.1"], validity: thisHour() });
   const caFile = path.join(directory, "ca.crt");
   writeFileSync(caFile, ca.certificate);
   const bodies = Array.from({ length: 4 }, () => randomBytes(2 ** 21));
@@ -263,8 +263,8 @@ test("the instance metadata service is queried only by explicit option", async (
 });
 
 test("requests pass through HTTPS_PROXY unless NO_PROXY names the store, and errors omit its password", async () => {
-  const ca = authorityOf("own");
-  const { certificate, key } = newCertificate(ca, { name: "s3", hosts: ["127.0.0.1"], validity: thisHour() });
+  const ca = await authorityOf("own");
+  const { certificate, key } = await newCertificate(ca, { name: "s3", hosts: ["127.0.0.1"], validity: thisHour() });
   const caFile = path.join(directory, "ca.crt");
   writeFileSync(caFile, ca.certificate);
   const endpoint = await serve(ok, { cert: certificate, key });

@@ -1,15 +1,7 @@
-import {
-  createHash,
-  createPrivateKey,
-  createPublicKey,
-  generateKeyPairSync,
-  type KeyObject,
-  randomBytes,
-  sign,
-  X509Certificate,
-} from "node:crypto";
-import { isIP, isIPv4 } from "node:net";
-import { bits, identifier, integer, octets, sequence, set, tagged, text, time, yes } from "./der.ts";
+import { createHash, createPrivateKey, generateKeyPairSync, type KeyObject, subtle } from "node:crypto";
+import { isIP } from "node:net";
+import type * as X509 from "@peculiar/x509";
+import { assert } from "../../base/assert.ts";
 
 /** A certificate and its private key, both as PEM. */
 export interface KeyPair {
@@ -25,91 +17,57 @@ export interface Validity {
 
 /** Limit of RFC 5280. Clients compare the hosts, not this name. */
 const NAME_LENGTH_MAX = 64;
-const SERIAL_BYTES = 16;
 const KEY_ID_BYTES = 20;
+const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
+const CRITICAL = true;
 
-const COMMON_NAME = identifier("2.5.4.3");
-const ECDSA_WITH_SHA256 = sequence(identifier("1.2.840.10045.4.3.2"));
-const SUBJECT_KEY_ID = identifier("2.5.29.14");
-const KEY_USAGE = identifier("2.5.29.15");
-const HOSTS = identifier("2.5.29.17");
-const BASIC_CONSTRAINTS = identifier("2.5.29.19");
-const AUTHORITY_KEY_ID = identifier("2.5.29.35");
-const EXTENDED_KEY_USAGE = identifier("2.5.29.37");
-const SERVER_AND_CLIENT = sequence(identifier("1.3.6.1.5.5.7.3.1"), identifier("1.3.6.1.5.5.7.3.2"));
-
-/** keyCertSign and cRLSign. */
-const SIGNS_CERTIFICATES = bits(Uint8Array.of(0b0000_0110), 1);
-/** digitalSignature. */
-const SIGNS_HANDSHAKES = bits(Uint8Array.of(0b1000_0000), 7);
-
-const extension = (id: Uint8Array, value: Uint8Array): Buffer => sequence(id, octets(value));
-/** A client that does not know this extension must refuse the certificate. */
-const critical = (id: Uint8Array, value: Uint8Array): Buffer => sequence(id, yes, octets(value));
-
-const named = (name: string): Buffer => sequence(set(sequence(COMMON_NAME, text(name.slice(0, NAME_LENGTH_MAX)))));
-
-/** Identifies the key of an authority in the certificates that it signed. */
-const idOf = (publicKey: KeyObject): Buffer =>
-  createHash("sha256")
-    .update(publicKey.export({ format: "der", type: "spki" }))
-    .digest()
-    .subarray(0, KEY_ID_BYTES);
-
-function addressBytes(address: string): Uint8Array {
-  if (isIPv4(address)) return Uint8Array.from(address.split("."), Number);
-  // A URL normalises the address: hexadecimal groups only, and "::" at most once.
-  const [start = "", end] = new URL(`http://[${address}]`).hostname.slice(1, -1).split("::");
-  const groups = (part: string): number[] =>
-    part === "" ? [] : part.split(":").map((one) => Number.parseInt(one, 16));
-  const [before, after] = [groups(start), groups(end ?? "")];
-  const between = new Array<number>(8 - before.length - after.length).fill(0);
-  return Uint8Array.from([...before, ...between, ...after].flatMap((group) => [group >> 8, group & 0xff]));
+/** The library is large, and needs additions to the global `Reflect`. Only a process that signs loads it. */
+async function library(): Promise<typeof X509> {
+  await import("reflect-metadata");
+  return import("@peculiar/x509");
 }
-
-const hostOf = (host: string): Buffer =>
-  isIP(host) === 0 ? tagged(2, Buffer.from(host, "ascii")) : tagged(7, addressBytes(host));
 
 interface Content {
-  readonly subject: Uint8Array;
-  readonly publicKey: KeyObject;
+  readonly name: string;
   readonly validity: Validity;
-  readonly extensions: readonly Uint8Array[];
+  readonly extensions: readonly X509.Extension[];
+  /** If omitted, the certificate is self-signed. */
+  readonly issuer?: { readonly name: X509.Name; readonly key: KeyObject };
 }
 
-/** A certificate as PEM: the content, then the issuer's signature over it (RFC 5280, 4.1). */
-function signed(issuer: { readonly name: Uint8Array; readonly key: KeyObject }, content: Content): string {
-  const { subject, publicKey, validity, extensions } = content;
-  const body = sequence(
-    tagged(0, integer(Uint8Array.of(2)), { explicit: true }),
-    integer(randomBytes(SERIAL_BYTES)),
-    ECDSA_WITH_SHA256,
-    issuer.name,
-    sequence(time(validity.fromMs), time(validity.toMs)),
+/**
+ * A certificate with a new key. Version 0.7.0 does not copy the subject and key id of a CA, but derives them: as a
+ * UTF8String, and from SHA-256. The library's defaults differ, and would break every renewal after a rollback.
+ */
+async function issue({ name, validity, extensions, issuer }: Content): Promise<KeyPair> {
+  const x509 = await library();
+  const keys = generateKeyPairSync("ec", { namedCurve: ALGORITHM.namedCurve });
+  const publicKey = keys.publicKey.export({ format: "der", type: "spki" });
+  const keyId = createHash("sha256").update(publicKey).digest().toString("hex", 0, KEY_ID_BYTES);
+  const subject = new x509.Name([{ CN: [{ utf8String: name.slice(0, NAME_LENGTH_MAX) }] }]);
+  const signingKey = (issuer?.key ?? keys.privateKey).export({ format: "der", type: "pkcs8" });
+  const certificate = await x509.X509CertificateGenerator.create({
     subject,
-    publicKey.export({ format: "der", type: "spki" }),
-    tagged(3, sequence(...extensions), { explicit: true }),
-  );
-  const whole = sequence(body, ECDSA_WITH_SHA256, bits(sign("sha256", body, issuer.key)));
-  return new X509Certificate(whole).toString();
+    issuer: issuer?.name ?? subject,
+    notBefore: new Date(validity.fromMs),
+    notAfter: new Date(validity.toMs),
+    extensions: [...extensions, new x509.SubjectKeyIdentifierExtension(keyId)],
+    publicKey,
+    signingKey: await subtle.importKey("pkcs8", signingKey, ALGORITHM, false, ["sign"]),
+    signingAlgorithm: ALGORITHM,
+  });
+  const key = keys.privateKey.export({ format: "pem", type: "pkcs8" }) as string;
+  return { certificate: `${certificate.toString("pem")}\n`, key };
 }
-
-const newKeys = (): { publicKey: KeyObject; privateKey: KeyObject } =>
-  generateKeyPairSync("ec", { namedCurve: "prime256v1" });
-
-const pemOf = (key: KeyObject): string => key.export({ format: "pem", type: "pkcs8" }) as string;
 
 /** An authority that cannot sign other authorities. Give each authority of a cluster its own name. */
-export function newAuthority(name: string, validity: Validity): KeyPair {
-  const { publicKey, privateKey } = newKeys();
-  const subject = named(name);
+export async function newAuthority(name: string, validity: Validity): Promise<KeyPair> {
+  const x509 = await library();
   const extensions = [
-    critical(BASIC_CONSTRAINTS, sequence(yes, integer(Uint8Array.of(0)))),
-    critical(KEY_USAGE, SIGNS_CERTIFICATES),
-    extension(SUBJECT_KEY_ID, octets(idOf(publicKey))),
+    new x509.BasicConstraintsExtension(true, 0, CRITICAL),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, CRITICAL),
   ];
-  const certificate = signed({ name: subject, key: privateKey }, { subject, publicKey, validity, extensions });
-  return { certificate, key: pemOf(privateKey) };
+  return issue({ name, validity, extensions });
 }
 
 /**
@@ -117,24 +75,21 @@ export function newAuthority(name: string, validity: Validity): KeyPair {
  * @param authority  made by `newAuthority`.
  * @param hosts  names and IP addresses that it is valid for; "*.example.org" covers one level.
  */
-export function newCertificate(
+export async function newCertificate(
   authority: KeyPair,
   { name, hosts, validity }: { name: string; hosts: readonly string[]; validity: Validity },
-): KeyPair {
-  const { publicKey, privateKey } = newKeys();
-  const key = createPrivateKey(authority.key);
-  const authorityName = new X509Certificate(authority.certificate).subject.replace(/^CN=/, "");
+): Promise<KeyPair> {
+  const x509 = await library();
+  // Clients find the issuer by its subject and key id, so both are copied from the CA certificate.
+  const ca = new x509.X509Certificate(authority.certificate);
+  const caKeyId = ca.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
+  assert(caKeyId !== undefined, "a CA certificate has a subject key id");
   const extensions = [
-    critical(BASIC_CONSTRAINTS, sequence()),
-    critical(KEY_USAGE, SIGNS_HANDSHAKES),
-    extension(EXTENDED_KEY_USAGE, SERVER_AND_CLIENT),
-    extension(SUBJECT_KEY_ID, octets(idOf(publicKey))),
-    extension(AUTHORITY_KEY_ID, sequence(tagged(0, idOf(createPublicKey(key))))),
-    extension(HOSTS, sequence(...hosts.map(hostOf))),
+    new x509.BasicConstraintsExtension(false, undefined, CRITICAL),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, CRITICAL),
+    new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth, x509.ExtendedKeyUsage.clientAuth]),
+    new x509.AuthorityKeyIdentifierExtension(caKeyId),
+    new x509.SubjectAlternativeNameExtension(hosts.map((value) => ({ type: isIP(value) === 0 ? "dns" : "ip", value }))),
   ];
-  const certificate = signed(
-    { name: named(authorityName), key },
-    { subject: named(name), publicKey, validity, extensions },
-  );
-  return { certificate, key: pemOf(privateKey) };
+  return issue({ name, validity, extensions, issuer: { name: ca.subjectName, key: createPrivateKey(authority.key) } });
 }

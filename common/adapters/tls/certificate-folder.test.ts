@@ -40,28 +40,28 @@ function watched(name: string) {
   return { folder, certificates, errors, later };
 }
 
-test("a new certificate is used within five seconds", () => {
+test("a new certificate is used within five seconds", async () => {
   const { folder, certificates, later } = watched("renewed");
   expect(certificates.current).toBeNull();
-  const authority = authorityOf("a");
-  write(folder, processFiles(authority));
+  const authority = await authorityOf("a");
+  write(folder, await processFiles(authority));
   expect(certificates.current).toBeNull();
   const first = later();
   expect(first?.cluster).toBe("shop.tidemark.internal");
   expect(later()).toBe(first);
-  write(folder, processFiles(authority));
+  write(folder, await processFiles(authority));
   expect(certificates.current).toBe(first);
   expect(later()).not.toBe(first);
 });
 
-test("if only one of certificate and key has changed, the earlier pair stays in force", () => {
+test("if only one of certificate and key has changed, the earlier pair stays in force", async () => {
   const { folder, errors, later } = watched("half");
-  const authority = authorityOf("a");
-  const files = processFiles(authority);
+  const authority = await authorityOf("a");
+  const files = await processFiles(authority);
   write(folder, files);
   const first = later();
   expect(first).not.toBeNull();
-  const renewed = processFiles(authority);
+  const renewed = await processFiles(authority);
   write(folder, { ...files, chain: renewed.chain });
   expect([later(), later()]).toEqual([first, first]);
   expect(errors).toEqual(["the private key does not match the certificate"]);
@@ -74,20 +74,20 @@ test("if only one of certificate and key has changed, the earlier pair stays in 
   expect(errors).toHaveLength(1);
 });
 
-test("an expired, future, foreign or damaged certificate does not replace a valid one", () => {
+test("an expired, future, foreign or damaged certificate does not replace a valid one", async () => {
   const { folder, errors, later } = watched("dates");
-  const authority = authorityOf("a");
-  write(folder, processFiles(authority));
+  const authority = await authorityOf("a");
+  write(folder, await processFiles(authority));
   const first = later();
   const { fromMs, toMs } = thisHour();
-  write(folder, processFiles(authority, { validity: { fromMs, toMs: fromMs + 1000 } }));
+  write(folder, await processFiles(authority, { validity: { fromMs, toMs: fromMs + 1000 } }));
   expect(later()).toBe(first);
-  write(folder, processFiles(authority, { validity: { fromMs: toMs, toMs: toMs + 1000 } }));
+  write(folder, await processFiles(authority, { validity: { fromMs: toMs, toMs: toMs + 1000 } }));
   expect(later()).toBe(first);
-  const foreign = newCertificate(authority, { name: "shop", hosts: ["shop.example.org"], validity: thisHour() });
+  const foreign = await newCertificate(authority, { name: "shop", hosts: ["shop.example.org"], validity: thisHour() });
   write(folder, { chain: foreign.certificate, key: foreign.key, authorities: authority.certificate });
   expect(later()).toBe(first);
-  write(folder, { ...processFiles(authority), chain: "none" });
+  write(folder, { ...(await processFiles(authority)), chain: "none" });
   expect(later()).toBe(first);
   expect(errors).toEqual([
     expect.stringContaining("the certificate expired at 20"),
@@ -97,16 +97,16 @@ test("an expired, future, foreign or damaged certificate does not replace a vali
   ]);
 });
 
-test("all files are read from the same version of a Secret", () => {
+test("all files are read from the same version of a Secret", async () => {
   const { folder, errors, later } = watched("secret");
-  const authority = authorityOf("a");
+  const authority = await authorityOf("a");
   const name = (moment: string) => path.join(folder, moment);
-  write(name("..1"), processFiles(authority));
+  write(name("..1"), await processFiles(authority));
   symlinkSync("..1", name("..data"));
   for (const file of ["tls.crt", "tls.key", "ca.crt"]) symlinkSync(`..data/${file}`, name(file));
   const first = later();
   expect(first).not.toBeNull();
-  write(name("..2"), processFiles(authority));
+  write(name("..2"), await processFiles(authority));
   symlinkSync("..2", name("..data_tmp"));
   renameSync(name("..data_tmp"), name("..data"));
   rmSync(name("..1"), { recursive: true });
@@ -114,10 +114,10 @@ test("all files are read from the same version of a Secret", () => {
   expect(errors).toEqual([]);
 });
 
-test("a bundle may have several authorities, and text between them", () => {
+test("a bundle may have several authorities, and text between them", async () => {
   const { folder, errors, later } = watched("bundle");
-  const [a, b] = [authorityOf("a"), authorityOf("b")];
-  write(folder, { ...processFiles(b), authorities: `old\n${a.certificate}\n# new\n${b.certificate}` });
+  const [a, b] = [await authorityOf("a"), await authorityOf("b")];
+  write(folder, { ...(await processFiles(b)), authorities: `old\n${a.certificate}\n# new\n${b.certificate}` });
   expect(later()?.cluster).toBe("shop.tidemark.internal");
   expect(errors).toEqual([]);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { identifier, integer, sequence, set, tagged, text } from "./der.ts";
+import { element, identifier, sequence, set, text } from "./testing/der.ts";
 import { subjectOf } from "./distinguished-name.ts";
 import { authorityOf } from "./testing/certificates.ts";
 import { X509Certificate } from "node:crypto";
@@ -18,8 +18,8 @@ const nameOf = (...parts: readonly Parts[]): Buffer =>
 
 /** As much of a certificate as has a subject. */
 const certificateFor = (name: Buffer): { raw: Buffer } => {
-  const [nothing, one] = [sequence(), integer(Uint8Array.of(1))];
-  return { raw: sequence(sequence(tagged(0, one, { explicit: true }), one, nothing, nothing, nothing, name)) };
+  const [nothing, one] = [sequence(), element(0x02, Uint8Array.of(1))];
+  return { raw: sequence(sequence(element(0xa0, one), one, nothing, nothing, nothing, name)) };
 };
 
 // What Java's X500Principal.getName() says of the same names.
@@ -43,8 +43,8 @@ test.each<[string, Buffer]>([
   expect(subjectOf(certificateFor(name))).toBe(written);
 });
 
-test("the subject of a real certificate is read", () => {
-  expect(subjectOf(new X509Certificate(authorityOf("billing").certificate))).toBe("CN=billing");
+test("the subject of a real certificate is read", async () => {
+  expect(subjectOf(new X509Certificate((await authorityOf("billing")).certificate))).toBe("CN=billing");
 });
 
 test.each([

@@ -8,14 +8,15 @@ import type { ByteStream } from "../../ports/network.ts";
 import { listenApi } from "../api-listener.ts";
 import { listenTcp } from "../tcp-listener.ts";
 import { type CertificateFiles, type Credentials, credentialsOf } from "./credentials.ts";
-import { bits, sequence } from "./der.ts";
+import { bits, sequence } from "./testing/der.ts";
 import { type ClientCertificates, clusterOf, Handshakes } from "./handshakes.ts";
 import { type KeyPair, newCertificate } from "./authority.ts";
 import { authorityOf, processCredentials, processFiles, thisHour } from "./testing/certificates.ts";
 
 const host = "127.0.0.1";
-const authority = authorityOf("shop 1");
-const credentials = processCredentials(authority);
+const authority = await authorityOf("shop 1");
+const credentials = await processCredentials(authority);
+const ownFiles = await processFiles(authority);
 let undo: (() => unknown)[] = [];
 
 afterEach(async () => {
@@ -347,18 +348,19 @@ describe("a port that speaks TLS", () => {
   });
 });
 
+const [clients, strangers] = [await authorityOf("clients"), await authorityOf("admin")];
+
 describe("a port whose clients show certificates", () => {
-  const [clients, strangers] = [authorityOf("clients"), authorityOf("admin")];
   const trusting = (trusted: KeyPair): Credentials =>
-    credentialsOf({ ...processFiles(authority), authorities: trusted.certificate }, Date.now());
-  const signedBy = (signer: KeyPair, name = "billing"): ConnectionOptions => {
-    const { certificate, key } = newCertificate(signer, { name, hosts: [], validity: thisHour() });
+    credentialsOf({ ...ownFiles, authorities: trusted.certificate }, Date.now());
+  const signedBy = async (signer: KeyPair, name = "billing"): Promise<ConnectionOptions> => {
+    const { certificate, key } = await newCertificate(signer, { name, hosts: [], validity: thisHour() });
     return { cert: certificate, key };
   };
 
   test.each(["TLSv1.2", "TLSv1.3"] as const)("learns their names with %s", async (version) => {
     const { port, subjects } = await echoing({ clientCertificates: "required", current: () => trusting(clients) });
-    expect(await echo(client(port, { ...signedBy(clients), maxVersion: version }), "hello")).toBe("hello");
+    expect(await echo(client(port, { ...(await signedBy(clients)), maxVersion: version }), "hello")).toBe("hello");
     expect(subjects).toEqual(["CN=billing"]);
   });
 
@@ -366,7 +368,7 @@ describe("a port whose clients show certificates", () => {
     const current = () => trusting(clients);
     const { port, subjects, warnings } = await echoing({ clientCertificates: "required", current });
     const own = { cert: strangers.certificate, key: strangers.key };
-    for (const options of [own, signedBy(strangers, "admin"), {}]) {
+    for (const options of [own, await signedBy(strangers, "admin"), {}]) {
       const socket = client(port, options);
       socket.write("as admin");
       await ended(socket);
@@ -388,9 +390,9 @@ describe("a port whose clients show certificates", () => {
     const namesUser = (subject: string): boolean => subject === "CN=billing";
     const { port } = await echoing({ clientCertificates: "required", namesUser, current: () => trusting(clients) });
     const validity = { fromMs: Date.now() - 20_000, toMs: Date.now() - 10_000 };
-    const { certificate: cert, key } = newCertificate(clients, { name: "billing", hosts: [], validity });
+    const { certificate: cert, key } = await newCertificate(clients, { name: "billing", hosts: [], validity });
     const alerts: string[] = [];
-    for (const presented of [{}, { cert, key }, signedBy(strangers), signedBy(clients, "unmapped")]) {
+    for (const presented of [{}, { cert, key }, await signedBy(strangers), await signedBy(clients, "unmapped")]) {
       const socket = client(port, { ...options, ...presented });
       alerts.push((await ended(socket)).replace(/^.*_ALERT_/, ""));
     }
@@ -401,7 +403,7 @@ describe("a port whose clients show certificates", () => {
     "sends an alert for a wrong signature in a split %s flight",
     async (maxVersion) => {
       const { port } = await echoing({ clientCertificates: "required", current: () => trusting(clients) });
-      const { certificate, key } = newCertificate(clients, { name: "billing", hosts: [], validity: thisHour() });
+      const { certificate, key } = await newCertificate(clients, { name: "billing", hosts: [], validity: thisHour() });
       const forged = Buffer.from(new X509Certificate(certificate).raw);
       forged[forged.length - 1]! ^= 1;
       const transport = connect(port, host);
@@ -422,7 +424,7 @@ describe("a port whose clients show certificates", () => {
 
   test("rejects a certificate that is not encoded in DER, which OpenSSL accepts", async () => {
     const { port, subjects } = await echoing({ clientCertificates: "required", current: () => trusting(clients) });
-    const { certificate, key } = newCertificate(clients, { name: "billing", hosts: [], validity: thisHour() });
+    const { certificate, key } = await newCertificate(clients, { name: "billing", hosts: [], validity: thisHour() });
     // The signed part, with an indefinite length in place of its two length bytes.
     const { raw } = new X509Certificate(certificate);
     const end = 8 + raw.readUInt16BE(6);
@@ -450,7 +452,7 @@ describe("a port whose clients show certificates", () => {
   test("lets in clients without one where it only asks, and no client with a bad one", async () => {
     const { port, subjects } = await echoing({ clientCertificates: "requested", current: () => trusting(clients) });
     expect(await echo(client(port), "hello")).toBe("hello");
-    await ended(client(port, signedBy(strangers)));
+    await ended(client(port, await signedBy(strangers)));
     expect(subjects).toEqual([null]);
   });
 
@@ -458,7 +460,7 @@ describe("a port whose clients show certificates", () => {
     let trusted = clients;
     const current = () => trusting(trusted);
     const { port, subjects } = await echoing({ clientCertificates: "required", current });
-    const options = { ...signedBy(clients), maxVersion: "TLSv1.2" } as const;
+    const options = { ...(await signedBy(clients)), maxVersion: "TLSv1.2" } as const;
     const first = client(port, options);
     await echo(first, "hello");
     const session = first.getSession();
@@ -471,8 +473,8 @@ describe("a port whose clients show certificates", () => {
 
 describe("a port of a process that belongs to several clusters", () => {
   test("uses the certificate of the cluster that the client names, and verifies clients for that one", async () => {
-    const [shop, bank] = [authorityOf("shop"), authorityOf("bank")];
-    const [ofShop, ofBank] = [processFiles(shop), processFiles(bank, { cluster: "bank" })];
+    const [shop, bank] = [await authorityOf("shop"), await authorityOf("bank")];
+    const [ofShop, ofBank] = [await processFiles(shop), await processFiles(bank, { cluster: "bank" })];
     const all = new Map(
       [ofShop, ofBank].map((files) => credentialsOf(files, Date.now())).map((one) => [one.cluster, one]),
     );
@@ -497,7 +499,7 @@ describe("a port of a process that belongs to several clusters", () => {
 });
 
 describe("a port that asks for certificates", () => {
-  const own = (files = processFiles(authority)) => ({ cert: files.chain, key: files.key });
+  const own = (files = ownFiles) => ({ cert: files.chain, key: files.key });
 
   test("accepts processes of the cluster, and clients without a certificate", async () => {
     const { port, warnings } = await echoing({ isBetweenProcesses: true });
@@ -508,14 +510,14 @@ describe("a port that asks for certificates", () => {
 
   test("closes a client with a foreign certificate before its first request is read", async () => {
     const { port, warnings, streams } = await echoing({ isBetweenProcesses: true });
-    const stranger = authorityOf("admin");
-    const strangers = [
+    const stranger = await authorityOf("admin");
+    const foreign = [
       // Self-signed; of another authority with the same name; of our authority, for another cluster.
       { cert: stranger.certificate, key: stranger.key },
-      own(processFiles(authorityOf("shop 1"))),
-      own(processFiles(authority, { cluster: "shopping" })),
+      own(await processFiles(await authorityOf("shop 1"))),
+      own(await processFiles(authority, { cluster: "shopping" })),
     ];
-    for (const shown of strangers) {
+    for (const shown of foreign) {
       const socket = client(port, shown);
       socket.write("let me in");
       await ended(socket);
@@ -530,8 +532,8 @@ describe("a port that asks for certificates", () => {
   });
 
   test("refuses a removed authority, also for a client that resumes its session", async () => {
-    const next = authorityOf("shop 2");
-    const both = { ...processFiles(next), authorities: next.certificate + authority.certificate };
+    const next = await authorityOf("shop 2");
+    const both = { ...(await processFiles(next)), authorities: next.certificate + authority.certificate };
     let current = credentialsOf(both, Date.now());
     const { port, streams } = await echoing({ isBetweenProcesses: true, current: () => current });
     const options = { ...own(), ca: [authority.certificate, next.certificate] };
@@ -539,7 +541,7 @@ describe("a port that asks for certificates", () => {
     let session: Buffer | undefined;
     first.on("session", (one) => (session = one));
     expect(await echo(first, "trusted")).toBe("trusted");
-    current = credentialsOf(processFiles(next), Date.now());
+    current = credentialsOf(await processFiles(next), Date.now());
     const again = client(port, { ...options, session: session ?? first.getSession() });
     again.write("let me in");
     await ended(again);
@@ -549,8 +551,11 @@ describe("a port that asks for certificates", () => {
   });
 
   test("trusts a certificate in its bundle without trusting its issuer", async () => {
-    const [known, other] = [processFiles(authority), processFiles(authority)];
-    const pinned = credentialsOf({ ...processFiles(authorityOf("shop 2")), authorities: known.chain }, Date.now());
+    const [known, other] = [await processFiles(authority), await processFiles(authority)];
+    const pinned = credentialsOf(
+      { ...(await processFiles(await authorityOf("shop 2"))), authorities: known.chain },
+      Date.now(),
+    );
     const { port, streams } = await echoing({ isBetweenProcesses: true, current: () => pinned });
     const options = { rejectUnauthorized: false };
     expect(await echo(client(port, { ...own(known), ...options }), "known")).toBe("known");

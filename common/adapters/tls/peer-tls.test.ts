@@ -15,8 +15,8 @@ import { always, authorityOf, processCredentials, processFiles } from "./testing
 const host = "127.0.0.1";
 const timeoutMs = 120_000;
 const tokens = tokensOf(() => ["secret"]);
-const authority = authorityOf("shop 1");
-const credentials = processCredentials(authority);
+const authority = await authorityOf("shop 1");
+const credentials = await processCredentials(authority);
 let open: { close(): unknown }[] = [];
 
 afterEach(async () => {
@@ -147,7 +147,7 @@ test("a port that accepts TLS closes at once, and its silent clients with it", a
 
 test("a server with a certificate of another cluster is sent nothing, not even the token", async () => {
   const heard: Buffer[] = [];
-  const { chain, key } = processFiles(authorityOf("shop 1"));
+  const { chain, key } = await processFiles(await authorityOf("shop 1"));
   const stranger = createServer({ cert: chain, key }, (socket: TLSSocket) =>
     socket.on("data", (one: Buffer) => heard.push(one)),
   );

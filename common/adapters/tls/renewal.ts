@@ -25,16 +25,16 @@ const startOf = ({ certificate }: KeyPair): number => new X509Certificate(certif
  * is still valid for longer than a publication and a certificate take.
  * @returns `held` itself if nothing changes.
  */
-export function renewedAuthorities(
+export async function renewedAuthorities(
   held: readonly KeyPair[],
   { name, nowMs }: { name: string; nowMs: number },
-): readonly KeyPair[] {
+): Promise<readonly KeyPair[]> {
   const standing = held.filter((one) => endOf(one) > nowMs);
   const isLasting = standing.some((one) => endOf(one) > nowMs + PUBLISHED_MS + CERTIFICATE_MS);
   if (isLasting) return standing.length === held.length ? held : standing;
   // Each authority needs its own name.
   const day = new Date(nowMs).toISOString().slice(0, 10);
-  return [...standing, newAuthority(`${name} ${day}`, validityOf(nowMs, AUTHORITY_MS))];
+  return [...standing, await newAuthority(`${name} ${day}`, validityOf(nowMs, AUTHORITY_MS))];
 }
 
 function signerOf(authorities: readonly KeyPair[], nowMs: number): KeyPair {
@@ -54,7 +54,7 @@ interface Wanted {
 }
 
 /** @returns `held` itself if it is valid for these hosts, signed by one of the authorities, and not about to expire. */
-export function renewedCertificate(held: KeyPair | null, of: Wanted): KeyPair {
+export async function renewedCertificate(held: KeyPair | null, of: Wanted): Promise<KeyPair> {
   const { authorities, name, hosts, nowMs } = of;
   if (held !== null && isGood(held, of)) return held;
   const signer = signerOf(authorities, nowMs);

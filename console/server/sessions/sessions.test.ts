@@ -236,6 +236,6 @@ describe("a login with credentials", () => {
 });
 
 test("the principal of a client certificate is its subject", async () => {
-  const { chain, key } = processFiles(authorityOf("ca"), { cluster: "billing" });
+  const { chain, key } = await processFiles(await authorityOf("ca"), { cluster: "billing" });
   expect(await principalFor({ tls: { cert: chain, key } })).toMatch(/^User:.*CN=billing/);
 });

@@ -89,8 +89,8 @@ export class World extends FakePlatform {
     };
     this.caches = new Caches(kubernetes, namespaces);
     this.issuer = {
-      renewAuthorities: (held, { name }) => held ?? `authority of ${name}`,
-      renewCertificate: (held, { authorities, hosts }) =>
+      renewAuthorities: async (held, { name }) => held ?? `authority of ${name}`,
+      renewCertificate: async (held, { authorities, hosts }) =>
         held?.chain === hosts.join() ? held : { chain: hosts.join(), key: "key", authorities },
       rejection: ({ chain, trusted }) => {
         const signer = /signed by (\w+)/.exec(chain)?.[1] ?? "";

@@ -176,7 +176,7 @@ export class ReconciledUser {
       keepsPassword: isSecretLost({ ...observed, secret }),
     });
     if (refusal !== null || access === null) return outcomeOf(refusal, { isBound });
-    const certificate = hasCertificate(user.spec) ? this.#secret.certificateFor(user, secret) : undefined;
+    const certificate = hasCertificate(user.spec) ? await this.#secret.certificateFor(user, secret) : undefined;
     if (certificate === null) return outcomeOf(NO_AUTHORITY, { isBound });
     const username = kafkaNameOf(user);
     const login =

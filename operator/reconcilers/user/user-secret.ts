@@ -121,7 +121,10 @@ export class UserSecret {
    * The certificate that the user is to have: the one in its Secret as long as that is good for another month.
    * @returns null while the Cluster has no authority for clients.
    */
-  certificateFor(user: UserResource, secret: KubernetesObject | null): { chain: string; key: string } | null {
+  async certificateFor(
+    user: UserResource,
+    secret: KubernetesObject | null,
+  ): Promise<{ chain: string; key: string } | null> {
     const cluster = clusterNameOf(user);
     const named = { namespace: cluster.namespace, name: namesOf(cluster.name).clientAuthority };
     const authorities = casInSecret(this.#caches.get("Secret", named));

@@ -15,8 +15,8 @@ export interface Sample {
   readonly isRandom?: boolean;
 }
 
-const [ca, otherCa] = [authorityOf("ca"), authorityOf("other")];
-const client = newCertificate(ca, { name: "alice", hosts: ["localhost"], validity: thisHour() });
+const [ca, otherCa] = [await authorityOf("ca"), await authorityOf("other")];
+const client = await newCertificate(ca, { name: "alice", hosts: ["localhost"], validity: thisHour() });
 const encryptedKey = (cipher: string): string =>
   createPrivateKey(client.key).export({ format: "pem", type: "pkcs8", cipher, passphrase: "changeit" }) as string;
 

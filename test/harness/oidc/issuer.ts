@@ -45,7 +45,7 @@ export class TestIssuer {
   readonly #provider: Provider;
 
   static async start(options: IssuerOptions = {}): Promise<TestIssuer> {
-    const { chain, key, authorities } = processFiles(authorityOf("test issuer"));
+    const { chain, key, authorities } = await processFiles(await authorityOf("test issuer"));
     const server = createServer({ cert: chain, key });
     await once(server.listen(0, "127.0.0.1"), "listening");
     return new TestIssuer(server, authorities, options);

@@ -32,9 +32,10 @@ function settingsOf(options: StartOptions, tls: KafkaTls | undefined): KafkaSett
 /** Both the name of the inter-broker listener and its security protocol. */
 const listenerOf = (tls: KafkaTls | undefined): string => (tls === undefined ? "PLAINTEXT" : "SSL");
 
-function tlsOf(folder: string, { hasTls, hasScram }: StartOptions): KafkaTls | undefined {
+async function tlsOf(folder: string, { hasTls, hasScram }: StartOptions): Promise<KafkaTls | undefined> {
   if (hasTls !== true) return undefined;
-  return hasScram === true ? withScram(kafkaTls(folder)) : kafkaTls(folder);
+  const tls = await kafkaTls(folder);
+  return hasScram === true ? withScram(tls) : tls;
 }
 
 /** What kafka-server-start.sh gives a broker: 1 GiB of heap and these settings of the collector. */
@@ -71,7 +72,7 @@ export const kafkaSystem = (jars: string): System => ({
   async start(folder, startOptions = {}): Promise<Running> {
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
-    const tls = tlsOf(folder, startOptions);
+    const tls = await tlsOf(folder, startOptions);
     const protocol = tls?.listener ?? "PLAINTEXT";
     const listener = startOptions.hasClientListener === true ? "CLIENTS" : protocol;
     const tool = { file: "java", args: javaArguments(jars, "256m") };

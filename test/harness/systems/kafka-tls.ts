@@ -41,8 +41,8 @@ export function withScram({ settings, access }: KafkaTls): KafkaTls {
 }
 
 /** Writes what Kafka needs for TLS into `folder`. */
-export function kafkaTls(folder: string): KafkaTls {
-  const { key, cert, ca } = loopbackCertificate("kafka");
+export async function kafkaTls(folder: string): Promise<KafkaTls> {
+  const { key, cert, ca } = await loopbackCertificate("kafka");
   const [keyStore, trustStore] = [path.join(folder, "keystore.pem"), path.join(folder, "truststore.pem")];
   writeFileSync(keyStore, key + cert);
   writeFileSync(trustStore, ca);

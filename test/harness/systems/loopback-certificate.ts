@@ -10,9 +10,9 @@ export interface Secrets {
 }
 
 /** A key and a certificate for this machine, like those of `tidemark up --secure`, from an authority of their own. */
-export function loopbackCertificate(name: string): Secrets {
+export async function loopbackCertificate(name: string): Promise<Secrets> {
   const validity = { fromMs: Date.now() - DAY_MS, toMs: Date.now() + DAY_MS };
-  const authority = newAuthority("bench", validity);
-  const { key, certificate } = newCertificate(authority, { name, hosts: ["localhost", "127.0.0.1"], validity });
+  const authority = await newAuthority("bench", validity);
+  const { key, certificate } = await newCertificate(authority, { name, hosts: ["localhost", "127.0.0.1"], validity });
   return { key, cert: certificate, ca: authority.certificate };
 }

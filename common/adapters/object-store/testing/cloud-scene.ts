@@ -32,16 +32,11 @@ class RetryingClock extends FakeClock {
   }
 }
 
-let shared: { ca: string; cert: string; key: string } | undefined;
+const ca = await authorityOf("cloud");
+const own = await newCertificate(ca, { name: "cloud", hosts: ["127.0.0.1"], validity: thisHour() });
 
 /** The same for all scenes, because the adapters read the system's CAs once. */
-export function loopbackCertificate(): NonNullable<typeof shared> {
-  if (shared !== undefined) return shared;
-  const ca = authorityOf("cloud");
-  const { certificate, key } = newCertificate(ca, { name: "cloud", hosts: ["127.0.0.1"], validity: thisHour() });
-  shared = { ca: ca.certificate, cert: certificate, key };
-  return shared;
-}
+export const loopbackCertificate = { ca: ca.certificate, cert: own.certificate, key: own.key };
 
 /** A scripted store, a token endpoint and a directory of credentials. Every secret contains the word SECRET. */
 export class CloudScene {
@@ -55,7 +50,7 @@ export class CloudScene {
   constructor() {
     for (const name of Object.keys(process.env))
       if (/^(AWS|AZURE|GOOGLE)_|_PROXY$/i.test(name)) delete process.env[name];
-    this.write("ca.crt", loopbackCertificate().ca);
+    this.write("ca.crt", loopbackCertificate.ca);
     this.write("AZURE_STORAGE_SAS_TOKEN", "?sv=2020-12-06&sig=SECRET\n");
     for (const name of ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"]) this.write(name, "SECRET");
     this.write("credentials.json", serviceAccountKey("SECRET"));
@@ -68,10 +63,10 @@ export class CloudScene {
   }
 
   /** The token endpoint of every store of this scene. */
-  async issuer(certificate = loopbackCertificate()): Promise<TokenEndpoint> {
+  async issuer(certificate = loopbackCertificate): Promise<TokenEndpoint> {
     if (this.#issuer !== null) return this.#issuer;
     const trusted = tls.getCACertificates();
-    tls.setDefaultCACertificates([loopbackCertificate().ca]);
+    tls.setDefaultCACertificates([loopbackCertificate.ca]);
     const issuer = await startTokenEndpoint(certificate);
     this.#ends.push(
       () => tls.setDefaultCACertificates(trusted),
@@ -96,7 +91,7 @@ export class CloudScene {
 
   /** A store with the prefix `p`, whose server calls `respond` before it has read the request's body. */
   async open(cloud: Cloud | "s3", respond: RequestListener, scheme = "https"): Promise<ObjectStore> {
-    const server = https.createServer(loopbackCertificate(), (request, response) => {
+    const server = https.createServer(loopbackCertificate, (request, response) => {
       this.requests.push(request);
       respond(request, response);
     });

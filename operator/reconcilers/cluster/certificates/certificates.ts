@@ -32,7 +32,7 @@ export class ClusterCertificates {
     if (authorities === null) return held !== null;
     const nowMs = this.#ports.clock.now();
     const hosts = [clusterHostOf({ namespace, name })];
-    const files = this.#ports.issuer.renewCertificate(held, { authorities, name, hosts, nowMs });
+    const files = await this.#ports.issuer.renewCertificate(held, { authorities, name, hosts, nowMs });
     if (files === held) return true;
     const written = await this.#writer.write(certificateSecretOf(cluster, files), secret);
     return held !== null || (this.#writer.isOurs(cluster, written) && certificateInSecret(written) !== null);

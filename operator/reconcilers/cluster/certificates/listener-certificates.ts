@@ -129,7 +129,7 @@ export class ListenerCertificates {
     }
     const authorities = await listenerAuthorities(this.#writer, cluster);
     if (authorities === null) return null;
-    const files = this.#ports.issuer.renewCertificate(held.get(endpoint.name) ?? null, {
+    const files = await this.#ports.issuer.renewCertificate(held.get(endpoint.name) ?? null, {
       authorities,
       name: cluster.metadata.name,
       hosts,

@@ -30,7 +30,7 @@ export class SecretWriter {
     const secret = this.#caches.get("Secret", { namespace, name: secretName });
     const held = casInSecret(secret);
     const about = { name: subject, nowMs: this.#ports.clock.now() };
-    const authorities = this.#ports.issuer.renewAuthorities(held, about);
+    const authorities = await this.#ports.issuer.renewAuthorities(held, about);
     if (authorities === held) return held;
     const written = await this.write(caSecretOf(cluster, secretName, authorities), secret);
     return this.isOurs(cluster, written) ? casInSecret(written) : null;

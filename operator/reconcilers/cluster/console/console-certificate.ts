@@ -62,6 +62,6 @@ export class ConsoleCertificate {
     if (authorities === null) return null;
     const { issuer, clock } = this.#ports;
     const name = `${objectNameOf(cluster).name} console`;
-    return { files: issuer.renewCertificate(held, { authorities, name, hosts, nowMs: clock.now() }) };
+    return { files: await issuer.renewCertificate(held, { authorities, name, hosts, nowMs: clock.now() }) };
   }
 }

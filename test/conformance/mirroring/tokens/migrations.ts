@@ -177,7 +177,7 @@ export async function migrateWithTokens(setup: Setup): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const issuer = stack.adopt(await TestIssuer.start(), (started) => started.close());
   const agent = stack.use(await IdentityAgent.start());
-  const { chain: cert, key, authorities } = processFiles(authorityOf("source"));
+  const { chain: cert, key, authorities } = await processFiles(await authorityOf("source"));
   const [caFile, jwksFile] = [path.join(directory, "ca.crt"), path.join(directory, "jwks.json")];
   writeFileSync(caFile, `${issuer.ca}\n${authorities}`);
   const [jwks] = await once(get(issuer.oauth.jwksUrl, { ca: issuer.ca }), "response");
