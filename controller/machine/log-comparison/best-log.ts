@@ -15,7 +15,7 @@ import {
   provenDeletedEnd,
 } from "./log-order.ts";
 
-/** A positive result means that `a` should lead, a negative one that `b` should, and 0 that the rule does not decide. */
+/** Positive if `a` should lead, negative if `b` should, and 0 if the rule does not decide. */
 type Rule = (a: ReplicaEnd, b: ReplicaEnd, row: PartitionRow) => number;
 
 /**
