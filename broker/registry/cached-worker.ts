@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { LRUCache } from "lru-cache";
+import { LRUCache } from "lru-cache/raw";
 import type { ThreadCharge } from "#contract/registry.ts";
 import type { SchemaJob, SchemaJobResult, SchemaWorker } from "#schemas/job-types.ts";
 

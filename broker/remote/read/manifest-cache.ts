@@ -1,4 +1,4 @@
-import { LRUCache } from "lru-cache";
+import { LRUCache } from "lru-cache/raw";
 import { NO_EPOCH, type Offset, partitionKey } from "#base/ids.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import type { ManifestId, RemoteState } from "../../storage/remote/remote-state.ts";

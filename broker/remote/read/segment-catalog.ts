@@ -1,4 +1,4 @@
-import { LRUCache } from "lru-cache";
+import { LRUCache } from "lru-cache/raw";
 import type { Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { type ObjectStore, ObjectStoreError } from "#ports/object-store.ts";
