@@ -28,6 +28,7 @@ const HOMONYMS: Readonly<Record<string, string>> = {
   "common/contract/internal-topics.ts": "lost",
   "common/contract/security.ts": "removed",
   "console/api/cluster-update.ts": "removed",
+  "console/api/line-diff.ts": "removed",
   "console/server/records/live-tail.ts": "surplus",
   "operator/reconcilers/cluster/observation/lost-volumes.ts": "lost",
   "operator/reconcilers/cluster/plans/hold-plan.ts": "removed",
