@@ -62,7 +62,7 @@ export const RESTORED_FROM_ANNOTATION = "tidemark.dev/restored-from";
 
 /** On Services: the class of load balancers that was asked for, which cannot change on them. */
 export const BALANCER_CLASS_ANNOTATION = "tidemark.dev/load-balancer-class";
-/** On Services: the `loadBalancerSourceRanges` that a second field manager retains. */
+/** On Services: the `loadBalancerSourceRanges` that an operator up to 0.7.0 retains with a second field manager. */
 export const SOURCE_RANGES_ANNOTATION = "tidemark.dev/retained-source-ranges";
 
 /** On claims: the storage class that was asked for; "" for the namespace's default. */

@@ -25,7 +25,7 @@ const CLUSTER = { namespace: "apps", name: "shop" };
 const KUBELET_INTERVAL_MS = 1000;
 /** An image whose pull fails. */
 export const MISSING_IMAGE = "tidemark:missing";
-const API_VERBS = ["get", "apply", "retain", "status", "create", "patch", "delete"];
+const API_VERBS = ["get", "apply", "release", "status", "create", "patch", "delete"];
 
 /**
  * The operator, one Cluster with its brokers, and Prometheus, in simulated time. Time passes only inside `pass` and

@@ -90,8 +90,13 @@ export class KubernetesObjects implements Kubernetes {
     return this.#apply(object, { manager: MANAGER });
   }
 
-  retain(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {
-    return this.#apply(object, { manager: RETAINING_MANAGER });
+  releaseRetained({
+    kind,
+    namespace,
+    name,
+    uid,
+  }: ObjectReference & { uid: string }): Promise<Outcome<KubernetesObject>> {
+    return this.#apply({ apiVersion: "v1", kind, metadata: { namespace, name, uid } }, { manager: RETAINING_MANAGER });
   }
 
   applyStatus(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {

@@ -106,11 +106,23 @@ export class FakeKubernetes implements Kubernetes {
     });
   }
 
-  /** A field that is no longer retained disappears with the next `apply`. */
+  /** Server-side apply with the second field manager, as an operator of 0.7.0 sends it. */
   retain(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {
     return this.#write("retain", object, () => {
       this.#retained.set(object.metadata.uid, object);
       return this.#store(merged(this.#objects.get(keyOfObject(object)), object) as KubernetesObject);
+    });
+  }
+
+  /** The retained annotations disappear at once, and other fields with the next `apply`. */
+  releaseRetained(service: ObjectReference & { uid: string }): Promise<Outcome<KubernetesObject>> {
+    const old = this.#objects.get(keyOf(service));
+    if (old?.metadata.uid !== service.uid) return Promise.resolve(missing(service.name));
+    return this.#write("release", old, () => {
+      const names = Object.keys(this.#retained.get(service.uid)?.metadata.annotations ?? {});
+      this.#retained.delete(service.uid);
+      const annotations = Object.fromEntries(names.map((name) => [name, null]));
+      return this.#store(merged(old, { metadata: { annotations } }) as KubernetesObject);
     });
   }
 

@@ -18,8 +18,8 @@ export type Action =
       /** As for `create`. */
       readonly needsCurrentClaims?: boolean;
     }
-  /** See `Kubernetes.retain`. */
-  | { readonly kind: "retain"; readonly key: string; readonly object: KubernetesObject }
+  /** See `Kubernetes.releaseRetained`. */
+  | { readonly kind: "releaseRetained"; readonly key: string; readonly object: ObjectIdentity }
   /** Creates a PVC, unless one of that name exists. */
   | {
       readonly kind: "create";

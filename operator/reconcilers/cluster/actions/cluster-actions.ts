@@ -28,7 +28,7 @@ import type { Successor } from "./successor.ts";
 import type { BudgetPlan } from "../plans/budget-plan.ts";
 import type { ClusterObserved } from "../observation/cluster-observed.ts";
 import { reclassedServices } from "../listeners/outside-services.ts";
-import { sourceRangeActions } from "../listeners/source-ranges.ts";
+import { sourceRangeReleases } from "../listeners/source-ranges.ts";
 import type { ReplacePlan } from "../plans/replace-plan.ts";
 import type { RollPlan } from "../plans/roll-plan.ts";
 import type { ScalePlan } from "../plans/scale-plan.ts";
@@ -83,7 +83,7 @@ export function outsideServiceActions(
           says: `Recreating Service ${service.metadata.name}, because its loadBalancerClass is immutable.`,
         }),
       ),
-    ...sourceRangeActions(applied, present),
+    ...sourceRangeReleases(applied, present),
     ...applied.map(apply),
   ];
 }

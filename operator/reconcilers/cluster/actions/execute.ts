@@ -43,8 +43,8 @@ export async function execute(action: Action, executor: Executor): Promise<Done>
   switch (action.kind) {
     case "apply":
       return applyObject(action, executor);
-    case "retain":
-      return outcomeOf(await kubernetes.retain(action.object), null);
+    case "releaseRetained":
+      return outcomeOf(await kubernetes.releaseRetained(action.object), null);
     case "create":
       return createObject(action, executor);
     case "patch":

@@ -2,7 +2,7 @@ import { expect, test } from "@jest/globals";
 import type { ClusterSpec } from "../../../resources/cluster.ts";
 import { consoleSelectorOf } from "../../../specs/console.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
-import { selectorOf } from "../../../specs/naming.ts";
+import { SOURCE_RANGES_ANNOTATION, selectorOf } from "../../../specs/naming.ts";
 import { networkPolicyOf } from "../../../specs/policies.ts";
 import { clusterObject, World } from "../../testing/world.ts";
 
@@ -55,7 +55,6 @@ test("source ranges and peers stay until the spec removes them explicitly", asyn
   const restricted = (): number =>
     kubernetes.all("Service").filter((one) => JSON.stringify(one["spec"]).includes("10.0.0.0/8")).length;
   await world.start({ listeners: [{ ...CLOUD, loadBalancerSourceRanges: ["10.0.0.0/8"], networkPolicyPeers: [] }] });
-  expect(kubernetes.writes.filter((write) => write.startsWith("retain Service"))).toHaveLength(4);
   await change({});
   expect(world.condition("Stalled")?.message).toContain(
     "loadBalancerSourceRanges on listener cloud, networkPolicyPeers",
@@ -65,4 +64,24 @@ test("source ranges and peers stay until the spec removes them explicitly", asyn
   await change({});
   expect([world.condition("Reconciled")?.status, restricted()]).toEqual(["True", 0]);
   expect(kubernetes.writes.filter((write) => write.startsWith("delete"))).toEqual([]);
+});
+
+test("source ranges that an operator of 0.7.0 has retained are released once, and can then be removed", async () => {
+  const world = new World();
+  const { kubernetes } = world;
+  const loadBalancerSourceRanges = ["10.0.0.0/8"];
+  const restricted = () =>
+    kubernetes.all("Service").filter((one) => JSON.stringify(one["spec"]).includes("10.0.0.0/8"));
+  await world.start({ listeners: [{ ...CLOUD, loadBalancerSourceRanges }] });
+  for (const { apiVersion, kind, metadata } of restricted()) {
+    const { name, namespace = "", uid = "" } = metadata;
+    const claim = { name, namespace, uid, annotations: { [SOURCE_RANGES_ANNOTATION]: "10.0.0.0/8" } };
+    await kubernetes.retain({ apiVersion, kind, metadata: claim, spec: { loadBalancerSourceRanges } });
+  }
+  await world.pass();
+  expect(restricted()).toHaveLength(4);
+  world.edit({ listeners: [{ ...CLOUD, loadBalancerSourceRanges: [] }] });
+  await world.pass();
+  expect(restricted()).toEqual([]);
+  expect(kubernetes.writes.filter((write) => write.startsWith("release Service"))).toHaveLength(4);
 });

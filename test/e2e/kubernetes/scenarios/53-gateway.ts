@@ -1,16 +1,16 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { connect } from "node:tls";
+import type { V1Service } from "@kubernetes/client-node";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { parseAllDocuments } from "yaml";
 import { customResource } from "../../../harness/custom-resource.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
-import { earlierChart } from "../earlier.ts";
 import { gatewayCrdOptions, SniGateway } from "../gateway.ts";
 import { GROUP } from "../kube.ts";
 
-export const name = "a client reaches every broker through one SNI proxy, and a rollback exposes nothing";
+export const name = "a client reaches every broker through one SNI proxy, and source ranges follow the spec";
 export { gatewayCrdOptions as download } from "../gateway.ts";
 
 const example = path.join(import.meta.dirname, "../../../../examples/gateway.yaml");
@@ -20,9 +20,6 @@ const BALANCED = { namespace, name: "balanced" };
 const TOPIC = "orders";
 const PARTITIONS = 6;
 const RANGE = "10.88.0.0/16";
-/** The newest release that applies a Cluster with fields that it does not know. */
-const ROLLBACK_RELEASE = "2a462ab";
-const WAIT = ["--wait", "--timeout=180s"];
 
 interface Manifest {
   readonly kind: string;
@@ -137,6 +134,22 @@ async function setListener(context: Context, fields: object, expected: string): 
   await until(`both Services are ${expected}`, isApplied);
 }
 
+/** Claims the source ranges as an operator of 0.7.0 does, and waits until this operator has released them. */
+async function addSecondManager({ kube }: Context): Promise<void> {
+  const annotation = `${GROUP}/retained-source-ranges`;
+  const services = async (): Promise<V1Service[]> =>
+    (await kube.core.listNamespacedService({ namespace })).items.filter(({ spec }) => spec?.type === "LoadBalancer");
+  for (const { metadata: { name } = {} } of await services()) {
+    const metadata = { name, namespace, annotations: { [annotation]: RANGE } };
+    const claim = { apiVersion: "v1", kind: "Service", metadata, spec: { loadBalancerSourceRanges: [RANGE] } };
+    const options = ["--server-side", "--field-manager=tidemark-operator-retained", "--filename=-"];
+    await kube.kubectl(["apply", ...options], JSON.stringify(claim));
+  }
+  const isReleased = ({ metadata, spec }: V1Service): boolean =>
+    metadata?.annotations?.[annotation] === undefined && spec?.loadBalancerSourceRanges?.join() === RANGE;
+  await until("the second field manager is released", async () => (await services()).every(isReleased));
+}
+
 async function changeSourceRanges(context: Context): Promise<void> {
   const setRanges = (...ranges: string[]): Promise<void> =>
     setListener(
@@ -145,39 +158,13 @@ async function changeSourceRanges(context: Context): Promise<void> {
       ["LoadBalancer", ...ranges].join(" "),
     );
   await setRanges(RANGE);
+  await addSecondManager(context);
   await setRanges();
   await setRanges(RANGE);
+  await addSecondManager(context);
   await setListener(context, { type: "nodeport" }, "NodePort");
   await setRanges("192.0.2.0/24");
   await setRanges(RANGE);
-}
-
-async function rollBack(context: Context, gateway: SniGateway): Promise<void> {
-  const { kube, cluster: main, release } = context;
-  const { chart, tag } = await earlierChart(ROLLBACK_RELEASE);
-  const pauseMain = (value: string | null): Promise<string> =>
-    context.patch(`cluster/${main.name}`, main.namespace, {
-      metadata: { annotations: { [`${GROUP}/pause-reconciliation`]: value } },
-    });
-  await pauseMain("true");
-  try {
-    await context.helm(["upgrade", release, chart, "--reset-values", "--set", "rbac.nodes=true", ...WAIT]);
-    // An operator applies the StatefulSet after the Services.
-    const hasApplied = async (): Promise<boolean> => {
-      const { items } = await kube.apps.listNamespacedStatefulSet({ namespace });
-      return items.every(({ spec }) => spec?.template.spec?.containers[0]?.image?.endsWith(`:${tag}`));
-    };
-    await until("the earlier operator has applied both Clusters", hasApplied, { limitMs: 120_000, stepMs: 500 });
-    const exposed = (await publicServices(context)).join();
-    if (exposed !== `LoadBalancer ${RANGE},LoadBalancer ${RANGE}`) throw new Error(`the rollback left ${exposed}`);
-    await routeCountIs(gateway, 0);
-    // Any write stores the pruned object.
-    await context.patch(`cluster/${BALANCED.name}`, namespace, { metadata: { labels: { written: "again" } } });
-  } finally {
-    await context.helm(["rollback", release, ...WAIT]);
-    await pauseMain(null);
-  }
-  await kube.condition("Cluster", BALANCED, { type: "Progressing", status: "False", reason: "SecurityRemoved" });
 }
 
 export async function run(context: Context): Promise<string> {
@@ -194,8 +181,7 @@ export async function run(context: Context): Promise<string> {
     if (gateway.forwarded.size !== 4) throw new Error(`the client reached only ${hosts}`);
     await sharesVolumeWithSidecar(context);
     await changeSourceRanges(context);
-    await rollBack(context, gateway);
-    return `records through ${hosts}; rolled back to ${ROLLBACK_RELEASE}: no new load balancer, source ranges kept`;
+    return `records through ${hosts}; source ranges were set, changed and removed`;
   } finally {
     gateway.close();
     await kube.core.deleteNamespace({ name: namespace });
