@@ -72,6 +72,11 @@ export interface ControllerOptions {
    * the brokers of the original cluster. If omitted, every address can.
    */
   readonly hasClusterAddress?: (broker: BrokerRecord) => boolean;
+  /**
+   * Called before the takeover writes anything, with the brokers that last registered with an unsupported release. The
+   * takeover waits for the result. If omitted, the caller has made sure that none of them runs.
+   */
+  readonly untilOldBrokersStop?: (brokers: readonly BrokerId[]) => Promise<void>;
   /** If undefined, this controller does not use TLS with brokers. */
   readonly tls?: ControllerTls;
   /** Minimum time between two checks that this controller still owns the store. Default: one second. */
@@ -153,6 +158,7 @@ export class Controller {
       expectedBrokers: options.expectedBrokers ?? [],
       config: () => this.#config,
       backup: () => this.#backup,
+      untilOldBrokersStop: options.untilOldBrokersStop,
     });
     this.exchangeServer = {
       incarnation,

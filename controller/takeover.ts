@@ -13,6 +13,7 @@ import { firstPendingRow } from "./machine/backup/pending-restore.ts";
 import type { Change } from "./machine/changes.ts";
 import { reassignAfterMs } from "./machine/healing-guards.ts";
 import { type History, withEnd } from "./machine/history.ts";
+import { possiblyOldBrokers } from "./machine/old-brokers.ts";
 import { CONTROLLER_EPOCHS_AHEAD, recoveredChanges, recoveredHistory } from "./machine/recovered-metadata.ts";
 import { type Host, type State, stateOf } from "./machine/state.ts";
 import { generationsAtTakeover } from "./machine/tiering/generations.ts";
@@ -29,6 +30,8 @@ export interface TakeoverOptions {
   /** The brokers' static configuration. */
   readonly config: () => ConfigMap;
   readonly backup: () => BackupOptions;
+  /** See `ControllerOptions`. */
+  readonly untilOldBrokersStop: ((brokers: readonly BrokerId[]) => Promise<void>) | undefined;
 }
 
 /** The state from which a new controller continues. */
@@ -64,7 +67,7 @@ export class Takeover {
   }
 
   /**
-   * Waits for as long as the store is unreachable.
+   * Waits for as long as the store is unreachable, or old brokers run.
    * @param options.isRecovering  The stored metadata was lost or rolled back: the brokers' newest copy is used.
    * @returns null if the takeover was stopped.
    * @throws TidemarkError FOLDER_OF_ANOTHER_CLUSTER, STORE_CORRUPT, REFUSED when another controller was faster.
@@ -77,6 +80,10 @@ export class Takeover {
       if (loaded === null || this.#isStopped) return null;
       if (isRecovering) recovery ??= await this.#askBrokers(loaded);
       if (isRecovering && recovery === null) return null;
+      const brokers = recovery?.kept?.rows.brokers ?? loaded.state.brokers;
+      const old = possiblyOldBrokers({ brokers, history: loaded.state.history, version: loaded.version });
+      if (old.length > 0) await this.#options.untilOldBrokersStop?.(old);
+      if (this.#isStopped) return null;
       const written = await this.#write(loaded, recovery);
       if (written === "overtaken") continue;
       if (written === "stopped" || this.#isStopped) return null;
@@ -132,7 +139,8 @@ export class Takeover {
     const kept = recovery?.kept?.rows ?? null;
     const recovered = recovery === null ? [] : recoveredChanges(before, { kept, epoch });
     const past: History = isNewCluster(loaded, recovery) ? { ...before.history, healsByDefault: true } : before.history;
-    const history = recovery === null ? withEnd(past, loaded.version) : recoveredHistory(past, { kept, epoch });
+    const ended = recovery === null ? withEnd(past, loaded.version) : recoveredHistory(past, { kept, epoch });
+    const history: History = { ...ended, checkedEpoch: epoch };
     const version: MetadataVersion = { controllerEpoch: epoch, sequence: 0 };
     const continued = apply({ ...before, host: this.#host() }, [...naming, ...recovered], version);
     const generations = generationsAtTakeover(continued, { isRecovery: recovery !== null });

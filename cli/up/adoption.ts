@@ -1,4 +1,5 @@
 import path from "node:path";
+import { NodeDisk } from "#adapters/node-disk.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { CLUSTER_FILE, type ClusterFile, type ProcessEntry, readClusterFile } from "../local/cluster-file.ts";
 import { incarnationAt } from "../local/controller-client.ts";
@@ -27,6 +28,33 @@ export async function adoptableProcesses(
     ...running.brokers.map((broker) => look(broker.id, { ...broker, url: broker.http })),
   ]);
   return found;
+}
+
+/**
+ * Reads the controller's files, because the controller itself may be down.
+ * @param adoptable  The result of `adoptableProcesses`.
+ * @throws TidemarkError FOLDER_IN_USE if the processes are of a release that cannot run beside this one.
+ */
+export async function rejectOldProcesses(
+  folder: string,
+  running: ClusterFile,
+  adoptable: ReadonlySet<number>,
+): Promise<void> {
+  const [{ readStoreFiles }, { OLDEST_RELEASE, possiblyOldBrokers }] = await Promise.all([
+    import("../../controller/store/store-files.ts"),
+    import("../../controller/machine/old-brokers.ts"),
+  ]);
+  const { state } = await readStoreFiles(new NodeDisk(path.join(folder, "controller")));
+  const old = possiblyOldBrokers({ ...state, brokers: state.brokers.values() });
+  // A controller stores no release number, but it was started together with its brokers.
+  if (!old.some((id) => adoptable.has(id) || adoptable.has(-1))) return;
+  const processes = [...running.brokers, { ...running.controller, id: -1 }];
+  const pids = processes.filter(({ id }) => adoptable.has(id)).map(({ pid }) => pid);
+  throw new TidemarkError(
+    "FOLDER_IN_USE",
+    `processes older than ${OLDEST_RELEASE} are running on ${folder}, and this version cannot adopt them; ` +
+      `stop them with \`kill ${pids.join(" ")}\`, then retry`,
+  );
 }
 
 /** For a data directory whose lock another supervisor holds. */

@@ -19,7 +19,7 @@ import { type ControllerAt, controllerStanding } from "../local/controller-clien
 import { boundLog, makeFolder, removeFile } from "../local/files.ts";
 import { lockDataDirectory } from "../local/directory-lock.ts";
 import { credentialsIn } from "../local/tls-files.ts";
-import { adoptableProcesses, rejectLocked, rejectStray } from "./adoption.ts";
+import { adoptableProcesses, rejectLocked, rejectOldProcesses, rejectStray } from "./adoption.ts";
 import { applyNodes } from "./apply-nodes.ts";
 import type { ControlledCluster } from "./broker-control.ts";
 import { clusterConfig } from "./cluster-config.ts";
@@ -179,6 +179,7 @@ export class LocalCluster {
     const running = readClusterFile(this.#path(CLUSTER_FILE));
     const ours = running?.clusterId === identity?.clusterId ? running : null;
     const adoptable = await adoptableProcesses(ours, (id) => this.#optionsFiles.pathOf(id));
+    if (ours !== null && adoptable.size > 0) await rejectOldProcesses(folder, ours, adoptable);
     // Commands would take the file of a killed cluster as a sign that this start is complete.
     if (ours !== null && adoptable.size === 0) removeFile(this.#path(CLUSTER_FILE));
     this.#token.loadOrCreate({ isRunning: adoptable.size > 0 });

@@ -25,26 +25,41 @@ function addDependencies(folder: string): void {
   execFileSync("npm", ["ci", ...all, "--no-fund", "--no-audit", "--loglevel=error"], { cwd: folder, stdio: "inherit" });
 }
 
+/** Replaces `folder` with the files of a commit. */
+function extract(commit: string, folder: string): void {
+  const found = spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`], { cwd: root });
+  if (found.status !== 0) {
+    throw new Error(
+      `this clone lacks commit ${commit}, whose code is to run: git fetch --unshallow, or clone all of it`,
+    );
+  }
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder, { recursive: true });
+  const archive = execFileSync("git", ["archive", commit], { cwd: root, maxBuffer: 2 ** 30 });
+  execFileSync("tar", ["-x", "-C", folder], { input: archive });
+}
+
+/**
+ * A folder with the code of a commit and the dependencies of this checkout, so that it needs no package registry.
+ * @throws Error with one line when this clone lacks the commit.
+ */
+export function releasedSource(commit: string, folder = path.join(CACHE, `${commit}-source`)): string {
+  extract(commit, folder);
+  symlinkSync(path.join(root, "node_modules"), path.join(folder, "node_modules"));
+  return folder;
+}
+
 /**
  * A folder with the released code, ready to run; made once.
  * @throws Error with one line when this clone lacks the commit.
  */
 export function releasedCheckout(commit: string): string {
-  const short = commit.slice(0, 7);
-  const folder = path.join(CACHE, short);
+  const folder = path.join(CACHE, commit.slice(0, 7));
   const isUsable = existsSync(path.join(folder, "node_modules", ".bin", "node"));
   if (isUsable) return folder;
-  const found = spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`], { cwd: root });
-  if (found.status !== 0) {
-    throw new Error(
-      `this clone lacks commit ${short}, whose code is to run: git fetch --unshallow, or clone all of it`,
-    );
-  }
   const making = `${folder}.${process.pid}`;
-  for (const old of [folder, making]) rmSync(old, { recursive: true, force: true });
-  mkdirSync(making, { recursive: true });
-  const archive = execFileSync("git", ["archive", commit], { cwd: root, maxBuffer: 2 ** 30 });
-  execFileSync("tar", ["-x", "-C", making], { input: archive });
+  rmSync(folder, { recursive: true, force: true });
+  extract(commit, making);
   addDependencies(making);
   renameSync(making, folder);
   return folder;

@@ -8,6 +8,11 @@ export interface History {
   readonly ends: readonly MetadataVersion[];
   /** Version 0.3.0 or later created the store. A controller of an earlier version drops this marker. */
   readonly healsByDefault?: true;
+  /**
+   * The epoch of the last controller that rejected brokers older than 0.7.0. A controller of 0.7.0 admits them again:
+   * it keeps this field, but has a higher epoch.
+   */
+  readonly checkedEpoch?: ControllerEpoch;
 }
 
 /** Takeovers that are remembered. */

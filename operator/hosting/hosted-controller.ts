@@ -31,6 +31,7 @@ import {
   STARTING,
   type Vitals,
 } from "./controller-run.ts";
+import { OldBrokerCheck } from "./old-broker-check.ts";
 import { RestartDelays } from "./restart-delays.ts";
 
 /** `uid`: see `ClusterQuestions.storeUid`. */
@@ -79,6 +80,7 @@ export class HostedController implements ControllerCalls {
   readonly #hosting: Hosting;
   readonly #reports: MetadataReports;
   readonly #delays: RestartDelays;
+  readonly #oldBrokers: OldBrokerCheck;
   readonly #looking: Timer;
   readonly #inspector = new Inspector(
     () => this.#controller.view(),
@@ -109,6 +111,15 @@ export class HostedController implements ControllerCalls {
       reason: () => this.#problem?.reason ?? "this controller is starting",
       onNewest: () => this.#tell(),
     });
+    this.#oldBrokers = new OldBrokerCheck({
+      logger: ports.logger,
+      foreignBrokers: () => this.#options.foreignBrokers,
+      onChange: () => {
+        // The store has been read, so it is no longer damaged.
+        this.#problem = null;
+        this.#tell();
+      },
+    });
     this.#controller = this.#start(false);
     this.#looking = every(ports.clock, LOOK_MS, () => this.#look());
     // The takeover has the API server first.
@@ -118,6 +129,7 @@ export class HostedController implements ControllerCalls {
   update(options: ClusterControlOptions): void {
     const before = this.#options;
     this.#options = options;
+    this.#oldBrokers.update();
     if (JSON.stringify(before.config) !== JSON.stringify(options.config)) {
       this.#controller.configure(options.config);
       this.#look(this.#controller.allowsPlaintext);
@@ -140,7 +152,9 @@ export class HostedController implements ControllerCalls {
 
   *overviewSteps(): Generator<void, ClusterOverview> {
     this.#look();
-    return this.#withProblem(yield* this.#inspector.overviewSteps());
+    const overview = this.#withProblem(yield* this.#inspector.overviewSteps());
+    const { refusal } = this.#oldBrokers;
+    return refusal === null ? overview : { ...overview, takeoverRefusal: refusal };
   }
 
   read(...[question, about]: Parameters<ControllerCalls["read"]>): unknown {
@@ -238,6 +252,7 @@ export class HostedController implements ControllerCalls {
         tenancy: () => this.#options.tenancy,
         address: () => this.#hosting.address,
         isRecovering,
+        untilOldBrokersStop: (brokers) => this.#oldBrokers.untilStopped(brokers),
         tls: { isUsedByAll: () => this.#ports.areAllOperatorsNew(), settleMs: TLS_SETTLE_MS },
         claimCheckMs: this.#ports.claimCheckMs,
         clientDnsCacheMs: this.#options.clientDnsCacheMs,
@@ -292,6 +307,10 @@ export class HostedController implements ControllerCalls {
   #own(): void {
     this.#ownerTimer?.cancel();
     if (this.#options.isPaused === true) return;
+    if (this.#oldBrokers.refusal !== null) {
+      this.#ownerTimer = this.#ports.clock.after(OWNER_AGAIN_MS, () => this.#own());
+      return;
+    }
     const wanted = this.#options.metadataOwner;
     void this.#ports.setOwner(wanted).then((isDone) => {
       const isOver =
@@ -302,7 +321,7 @@ export class HostedController implements ControllerCalls {
   }
 
   #withProblem<Standing extends ControllerStanding>(standing: Standing): Standing {
-    if (this.#problem === null) return standing;
+    if (this.#problem === null) return { ...standing, reason: this.#oldBrokers.refusal ?? standing.reason };
     const problem = { ...this.#problem, newestReported: this.#reports.newest };
     return { ...standing, condition: "blocked", reason: problem.reason, problem };
   }
@@ -339,7 +358,9 @@ export class HostedController implements ControllerCalls {
     const before = this.#vitals;
     const condition = this.#problem === null ? this.#controller.condition : "blocked";
     const isOpen = this.#hasState || condition === "blocked" || condition === "recovering";
-    const isSettled = before.isSettled || (isOpen && (!this.#hasState || this.#controller.areBrokersBack));
+    const isDeclined = this.#oldBrokers.refusal !== null;
+    const isSettled =
+      before.isSettled || isDeclined || (isOpen && (!this.#hasState || this.#controller.areBrokersBack));
     const vitals = { condition, isOpen, isSettled, allowsPlaintext };
     if (isDeepStrictEqual(vitals, before)) return before;
     this.#vitals = vitals;

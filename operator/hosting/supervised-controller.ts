@@ -73,6 +73,7 @@ export class SupervisedController implements ClusterControl {
     bug: 0,
     requested: 0,
   };
+  hasStarted = false;
   /** What the controller said last. */
   lastOverview = blankOverview("starting");
   readonly #ports: SupervisorPorts;
@@ -263,6 +264,7 @@ export class SupervisedController implements ClusterControl {
     const silent = vitals.isOpen && !this.#vitals.isOpen ? (this.#ports.silentBrokers?.() ?? []) : [];
     if (silent.length > 0) void this.#run?.call("noteSilence", silent);
     this.#vitals = vitals.isOpen ? vitals : { ...vitals, allowsPlaintext: this.allowsPlaintext };
+    this.hasStarted ||= vitals.isOpen;
     if (vitals.isOpen) this.#opened.resolve();
     if (vitals.isSettled) this.#settled.resolve();
   }

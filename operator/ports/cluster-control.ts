@@ -39,6 +39,8 @@ export interface ClusterControlOptions {
   readonly size?: { readonly partitions: number; readonly brokers: number };
   /** Read when the controller starts. See `ControllerOptions.clientDnsCacheMs`. */
   readonly clientDnsCacheMs?: number;
+  /** The brokers that run, or would start, from another image than the operator's. Absent: none. */
+  readonly foreignBrokers?: readonly number[] | "unknown";
   /** Any text. When it changes, the controller is started anew. */
   readonly restart?: string | undefined;
 }
@@ -60,6 +62,8 @@ export type RecoverOutcome =
 export interface ClusterControl {
   readonly cluster: ClusterName;
   readonly condition: ControllerCondition;
+  /** A controller of this process has taken over, or has found the metadata damaged. It stays true. */
+  readonly hasStarted: boolean;
   /** The last one of the past ten minutes. */
   readonly breakdown: Breakdown | null;
   /** What is committed now, and how the controller is. */

@@ -139,6 +139,8 @@ export interface PendingDeletionsOverview {
 
 /** A cluster as its reconciler sees it. The size depends on the brokers, not on topics or partitions. */
 export interface ClusterOverview extends Omit<ControllerStanding, "brokers"> {
+  /** Why the controller does not take over from an old release, and what to do. */
+  readonly takeoverRefusal?: string;
   readonly brokers: readonly BrokerOverview[];
   readonly topicCount: number;
   readonly deletionCount: number;

@@ -86,6 +86,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "TopicsFailed",
   "UnknownField",
   "Unsuitable",
+  "UnsupportedUpgrade",
   "VolumeReplacementBlocked",
 ]);
 

@@ -133,8 +133,11 @@ const cli: readonly Layer[] = [
       "operator/specs/topic-requests",
       "operator/reconcilers/user/user-requests",
       "operator/reconcilers/admin-outcome",
+      // Before it adopts brokers, it reads their release from the metadata: their controller may be down.
+      "controller/machine/old-brokers",
+      "controller/store/store-files",
     ],
-    hint: "the supervisor starts processes and queries them over HTTP: it imports none of their code",
+    hint: "the supervisor starts processes and queries them over HTTP: it runs none of their services",
   },
   {
     path: "cli/client",

@@ -16,6 +16,7 @@ import type { ReconcilerPorts } from "../ports.ts";
 import { tenancyOf } from "../tenant-limits.ts";
 import { backupOptionsOf } from "./backup-options.ts";
 import { acceptConfig } from "./cluster-config.ts";
+import { foreignBrokersOf, type Images } from "./observation/foreign-brokers.ts";
 import { type Leftovers, leftoversOf } from "./observation/leftovers.ts";
 import { brokerPodOf } from "./observation/pods.ts";
 import { wasRolling } from "./plans/cluster-plan.ts";
@@ -29,6 +30,7 @@ export interface ControlLinkOptions {
   /** `spec.security` of new Clusters that do not say it. */
   readonly security: SecurityLevel;
   readonly clientDnsCacheMs: number;
+  readonly images: Images;
 }
 
 /** Starts the controller of one Cluster, and tells it when its token, configuration or owner has changed. */
@@ -41,6 +43,7 @@ export class ControlLink {
   #control: ClusterControl | null = null;
   #unsubscribe: () => void = () => {};
   #tokenSecret: KubernetesObject | null = null;
+  #hasForeignBrokers = false;
 
   constructor(ports: ReconcilerPorts, caches: Caches, options: ControlLinkOptions) {
     this.#ports = ports;
@@ -51,6 +54,11 @@ export class ControlLink {
   /** Null before the controller was started. */
   get control(): ClusterControl | null {
     return this.#control;
+  }
+
+  /** The controller has not read the metadata yet, and may find that brokers run an unsupported release. */
+  get mayDecline(): boolean {
+    return this.#hasForeignBrokers && this.#control?.hasStarted === false;
   }
 
   /** What was chosen for the Cluster at its making, for as long as its spec does not say; null: not known yet. */
@@ -154,6 +162,8 @@ export class ControlLink {
   ): void {
     const clusterId = cluster.status?.["clusterId"];
     const { controller: _, ...owner } = ownerOf(cluster);
+    const foreignBrokers = foreignBrokersOf(cluster, this.#caches, this.#options.images);
+    this.#hasForeignBrokers = foreignBrokers === "unknown" || foreignBrokers.length > 0;
     const control = this.#ports.controls.ensure(objectNameOf(cluster), {
       clusterId: typeof clusterId === "string" ? clusterId : at.leftovers.clusterId,
       config: controllerConfig(acceptConfig(cluster, at.configMap).config, cluster.spec.replicas),
@@ -171,6 +181,7 @@ export class ControlLink {
       isPaused: isPaused(cluster),
       size: { partitions: partitionCountOf(cluster), brokers: cluster.spec.replicas },
       clientDnsCacheMs: this.#options.clientDnsCacheMs,
+      foreignBrokers,
       restart: cluster.metadata.annotations?.[RESTART_CONTROLLER_ANNOTATION],
     });
     if (this.#control === control) return;

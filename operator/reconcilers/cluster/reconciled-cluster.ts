@@ -9,7 +9,7 @@ import { configuredListeners, mountedEndpoints } from "../../specs/listener-endp
 import { namesOf, RECOVER_ANNOTATION } from "../../specs/naming.ts";
 import { securedCluster } from "../../specs/secured-cluster.ts";
 import type { Caches } from "../caches.ts";
-import type { ConditionState } from "../conditions.ts";
+import { type ConditionState, conditionOf } from "../conditions.ts";
 import { isHeartbeatDue } from "../heartbeat.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { hasStatusChanged, StatusWriter } from "../status-writer.ts";
@@ -42,6 +42,8 @@ import { type CertificatesObserved, ListenerCertificates } from "./certificates/
 import { recoveryRefusal } from "./status/recovery-request.ts";
 import { deadLetterWarning } from "./status/dead-letter-warning.ts";
 import { setAsideWarning } from "./status/set-aside-warning.ts";
+import { startingOf } from "./status/operator-conditions.ts";
+import { declinedCondition, statusBeforeTakeover } from "./status/takeover-status.ts";
 import { SecretWriter } from "./certificates/secret-writer.ts";
 import { presentReplicasOf, updateRevisionOf } from "./plans/stateful-set-plan.ts";
 import { temporaryClaims } from "./volumes/outdated-volumes.ts";
@@ -110,6 +112,7 @@ export class ReconciledCluster {
       onClusterUpdate,
       security,
       clientDnsCacheMs,
+      images: settings,
     });
     const writer = new SecretWriter(ports, caches, this.#refusals);
     this.#certificates = new ClusterCertificates(ports, caches, writer);
@@ -140,6 +143,35 @@ export class ReconciledCluster {
     const isControlled = await this.#link.update(latest);
     const unread = this.#unreadIn(objectNameOf(latest).namespace);
     if (unread === null) return { requeueAfterMs: WAITING_MS / 8, hasFailed: false };
+    return (await this.#awaitTakeover(latest)) ?? this.#reconcileObjects(latest, { isControlled, unread });
+  }
+
+  /**
+   * The operator writes nothing but the status until it knows that no broker runs an unsupported release (ADR 21).
+   * @returns null if the Cluster may be reconciled.
+   */
+  async #awaitTakeover(cluster: ClusterResource): Promise<Reconciled | null> {
+    const { control, mayDecline } = this.#link;
+    // A recovery from the brokers' metadata can be declined too, after the first controller has started.
+    const refusal = control?.condition === "starting" ? (await control.overview()).takeoverRefusal : undefined;
+    if (refusal === undefined && !mayDecline) return null;
+    const { clock } = this.#ports;
+    const waiting = { requeueAfterMs: WAITING_MS, hasFailed: false };
+    const isEarly = refusal === undefined && clock.monotonic() - this.#sinceMs < TAKEOVER_MS;
+    if (isEarly || control?.condition !== "starting") return waiting;
+    const ready = refusal === undefined ? startingOf(this.#observer.hostOf(control)) : declinedCondition(refusal);
+    // StatusWriter emits an Event only for a condition that has changed.
+    if (conditionOf(cluster, "Ready") === undefined) this.#answer(cluster, ready.reason, refusal ?? null);
+    const now = timestamp(clock.now());
+    const status = statusBeforeTakeover(cluster, ready, now);
+    if (!hasStatusChanged(cluster, status) && !isHeartbeatDue(cluster, clock.now())) return waiting;
+    return (await this.#status.write(cluster, { ...status, lastHeartbeatTime: now })) === "written" ? waiting : RETRY;
+  }
+
+  async #reconcileObjects(
+    latest: ClusterResource,
+    { isControlled, unread }: { isControlled: boolean; unread: ReadonlySet<Kind> },
+  ): Promise<Reconciled> {
     const cluster = await this.#clientAuthority.fill(securedCluster(latest, this.#link.security ?? undefined));
     // Until its security level is known, a listener could admit every client, or none.
     if (cluster === null) return RETRY;

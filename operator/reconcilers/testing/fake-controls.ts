@@ -185,6 +185,7 @@ export class FakeControl implements ClusterControl {
   #status: ControllerStatus = statusWith({ condition: "starting", brokers: [] });
   #security: Security = NO_SECURITY;
   #quotas: Quotas = NO_QUOTAS;
+  hasStarted = true;
   breakdown: Breakdown | null = null;
   /** Another one stands for restored MetadataShards. */
   storeUid = "root-1";

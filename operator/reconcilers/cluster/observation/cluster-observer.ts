@@ -105,7 +105,7 @@ export class ClusterObserver {
       claims: this.#caches.of("PersistentVolumeClaim", name).map(claimOf),
       racks: rackKey === undefined ? NO_RACKS : await this.#nodeRacks.of(rackKey, pods),
       status: (await at.control?.overview()) ?? null,
-      host: this.#hostOf(at.control),
+      host: this.hostOf(at.control),
       memory: at.memory,
       waitsFor: this.#waitsFor(cluster),
       nowMs: this.#ports.clock.now(),
@@ -135,7 +135,7 @@ export class ClusterObserver {
     return this.#caches.clusters.list().flatMap((one) => clusterIn(one) ?? []);
   }
 
-  #hostOf(control: ClusterControl | null): HostObserved {
+  hostOf(control: ClusterControl | null): HostObserved {
     const breakdown = control?.breakdown ?? null;
     if (!this.#ports.controls.isMemoryShort && breakdown?.kind !== "outOfMemory") return { breakdown, shortOf: null };
     const { clusters, topics, users } = this.#caches;

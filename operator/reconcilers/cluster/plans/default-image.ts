@@ -50,7 +50,8 @@ const demotedIdsOf = ({ status }: ClusterResource): number[] =>
 function uptakeOf(cluster: ClusterResource, brokers: Brokers, brokerImage: string): Uptake {
   const { statefulSet, pods } = brokers;
   const image = appliedImage(cluster, brokers);
-  if (image === null) return "done";
+  // A stopped Cluster does not wait for its turn: its brokers would start from an image that may be too old.
+  if (image === null || (replicasOf(statefulSet) === 0 && pods.length === 0)) return "done";
   if (image !== brokerImage) return hasFailed(statefulSet) ? "failed" : "behind";
   const previous = previousImageOf(statefulSet);
   const isNew = (previous !== null && previous !== brokerImage) || hasPodWithOldImage(brokers);

@@ -214,6 +214,8 @@ export function planStatefulSet(
   }
   const isSame = annotations[TEMPLATE_HASH_ANNOTATION] === hash;
   const present = templateOf(observed);
+  // Stopped brokers may have skipped releases, so a failed start must not return to their earlier template.
+  if (!isSame && replicasOf(observed) === 0) return make(wanted, {});
   if (isSame || !isProven || present === null) return make(wanted, kept);
   const image = annotation(PREVIOUS_IMAGE_ANNOTATION, requestedImageOf(observed));
   return make(wanted, { [PREVIOUS_TEMPLATE_ANNOTATION]: JSON.stringify(present), ...image });

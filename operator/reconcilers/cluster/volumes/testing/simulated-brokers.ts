@@ -51,6 +51,7 @@ export class SimulatedBrokers implements ClusterControls {
     this.#control = {
       cluster: { namespace: "apps", name: "shop" },
       condition: "active",
+      hasStarted: true,
       breakdown: null,
       overview: async () => inspector.overview(),
       read: async (question, ...about) => inspector.answer(question, about),
