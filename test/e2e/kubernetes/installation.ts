@@ -66,6 +66,7 @@ async function removeEarlier(kube: Kube): Promise<void> {
     "large-nodes",
     "rolled-back",
     "secured-live",
+    "skipped-release",
     "shop",
     "shop-billing",
     "restored",

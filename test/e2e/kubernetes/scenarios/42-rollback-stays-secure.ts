@@ -1,13 +1,14 @@
 import path from "node:path";
 import { customResource } from "../../../harness/custom-resource.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
+import { NEWEST_RELEASE } from "../../../harness/releases.ts";
 import type { Context } from "../context.ts";
-import { EARLIER_REVISION, earlierChart } from "../earlier.ts";
+import { earlierChart } from "../earlier.ts";
 import { GROUP, isPodReady } from "../kube.ts";
 import { clientOf } from "../secured-client.ts";
 import { CHART_VALUES } from "../version-changes.ts";
 
-export const name = "Secured follows the running brokers, and a rollback of the chart opens no Cluster";
+export const name = "Secured follows the running brokers, and neither a rollback nor a pruned spec opens a Cluster";
 
 const chart = path.join(import.meta.dirname, "../../../../charts/tidemark");
 const CLUSTER = { namespace: "rolled-back", name: "vault" };
@@ -67,25 +68,28 @@ async function secure(context: Context): Promise<void> {
   await kube.condition("Cluster", CLUSTER, { type: "Reconciled" });
 }
 
-async function rollBack(context: Context, earlierTag: string): Promise<void> {
+async function rollsClosedTo(context: Context, tag: string): Promise<void> {
   const { kube } = context;
-  await context.helm(["rollback", context.release, ...WAIT]);
-  const hasRewritten = async (): Promise<boolean> => {
-    const where = { namespace: CLUSTER.namespace, name: `${CLUSTER.name}-broker` };
-    const { spec } = await kube.apps.readNamespacedStatefulSet(where);
-    return spec?.template.spec?.containers[0]?.image?.endsWith(`:${earlierTag}`) === true;
+  const open = new Set<string>();
+  const isRolled = async (): Promise<boolean> => {
+    for (const broker of await openBrokers(context)) open.add(broker);
+    const pods = await kube.brokerPods(CLUSTER);
+    const rolled = pods.filter((pod) => isPodReady(pod) && pod.spec?.containers[0]?.image?.endsWith(`:${tag}`));
+    return rolled.length === BROKERS.length;
   };
-  await until("the earlier operator has rewritten the pod template", hasRewritten, { limitMs: 90_000 });
-  // Any write stores the pruned object.
-  await context.patch(`cluster/${CLUSTER.name}`, CLUSTER.namespace, { metadata: { labels: { written: "again" } } });
-  await expectClosed(context, "after the rollback");
+  await until(`the brokers run ${tag}`, isRolled, { limitMs: 300_000, stepMs: 1000 });
+  if (open.size > 0) throw new Error(`during the roll to ${tag}, ${[...open].join(", ")} served an anonymous client`);
+  await kube.condition("Cluster", CLUSTER, { type: "Reconciled" });
+  await expectClosed(context, `after the roll to ${tag}`);
 }
 
-async function staysSecure(context: Context, pods: string): Promise<void> {
+/** Applies the Cluster as a CRD without its protections would store it. */
+async function staysSecure(context: Context): Promise<void> {
   const { kube } = context;
   const held = { type: "Reconciled", status: "False", reason: "SecurityRemoved" };
-  const { spec, status } = await kube.condition("Cluster", CLUSTER, held);
-  if (spec?.["security"] !== undefined) throw new Error("the rollback did not prune spec.security");
+  const pods = await podUids(context);
+  await applyCluster(context, { allowedNamespaces: { from: "All" } });
+  const { status } = await kube.condition("Cluster", CLUSTER, held);
   const message = status?.conditions?.find(({ type }) => type === "Reconciled")?.message ?? "";
   if (!message.includes("authorization, tenant limits")) throw new Error(`the condition says: ${message}`);
   await kube.condition("Cluster", CLUSTER, { type: "Secured" });
@@ -102,9 +106,7 @@ export async function run(context: Context): Promise<string> {
   const [operator] = await kube.operatorPods(context.operatorNamespace);
   const current = { chart, tag: operator?.spec?.containers[0]?.image?.split(":").at(-1) ?? "" };
   const upgrade = (to: typeof current): Promise<string> => {
-    // Later scenarios need the installed values, which the oldest chart does not accept.
-    const settings = to === current ? CHART_VALUES : ["rbac.nodes=true"];
-    const values = ["--reset-values", "--set", [`image.tag=${to.tag}`, ...settings].join()];
+    const values = ["--reset-values", "--set", [`image.tag=${to.tag}`, ...CHART_VALUES].join()];
     return context.helm(["upgrade", context.release, to.chart, ...values, ...WAIT]);
   };
   // The Cluster of the other scenarios would be rolled four times.
@@ -112,7 +114,7 @@ export async function run(context: Context): Promise<string> {
     context.patch(`cluster/${main.name}`, main.namespace, {
       metadata: { annotations: { [`${GROUP}/pause-reconciliation`]: value } },
     });
-  const earlier = await earlierChart();
+  const earlier = await earlierChart(NEWEST_RELEASE);
   let isCurrent = false;
   try {
     await pauseMain("true");
@@ -122,17 +124,18 @@ export async function run(context: Context): Promise<string> {
     await applyCluster(context, {});
     await kube.condition("Cluster", CLUSTER, { type: "Reconciled" });
     await secure(context);
-    const pods = await podUids(context);
-    await rollBack(context, earlier.tag);
+    await context.helm(["rollback", context.release, ...WAIT]);
+    await rollsClosedTo(context, earlier.tag);
     await upgrade(current);
     isCurrent = true;
-    await staysSecure(context, pods);
+    await rollsClosedTo(context, current.tag);
+    await staysSecure(context);
     await applyCluster(context, SECURE);
     await kube.condition("Cluster", CLUSTER, { type: "Reconciled" });
     await expectClosed(context, "after the manifest was applied again");
     return (
-      `Secured was False after RollFailed and during the roll; after a rollback to ${EARLIER_REVISION} and an ` +
-      "upgrade: SecurityRemoved, no broker rolled, a restarted broker stayed secure"
+      `Secured was False after RollFailed and during the roll; closed during a rollback to ${earlier.tag} and an ` +
+      "upgrade; with a pruned spec: SecurityRemoved, no broker rolled, a restarted broker stayed secure"
     );
   } finally {
     if (!isCurrent) await upgrade(current);
