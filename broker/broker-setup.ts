@@ -82,6 +82,8 @@ export interface BrokerSetup {
    * default resources, and client state and partitions have no limit.
    */
   readonly heapLimitBytes?: number;
+  /** The version that the broker reports when it registers. */
+  readonly release?: string;
 }
 
 /** What a broker demands of its clients. */

@@ -220,7 +220,7 @@ export class Broker {
   #registration(): Registration {
     assert(this.#running !== null, "registration comes after recovery");
     const { folder, damaged } = this.#running;
-    const { brokerId, clusterId, endpoints, http, rack, host, heapLimitBytes } = this.#setup;
+    const { brokerId, clusterId, endpoints, http, rack, host, heapLimitBytes, release } = this.#setup;
     const { version } = this.#metadata.newest;
     // An older version drops the row fields that it does not know. If it stored the metadata, the registration omits
     // `metadataWriter`, which makes the controller send a full snapshot.
@@ -230,6 +230,7 @@ export class Broker {
     return {
       type: "register",
       contractVersion: CONTRACT_VERSION,
+      ...(release === undefined ? {} : { release }),
       clusterId: folder.clusterId === "" ? clusterId : folder.clusterId,
       brokerId,
       incarnation: this.incarnation,

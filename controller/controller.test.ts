@@ -92,6 +92,14 @@ describe("registration", () => {
     expect(refusalOf(ancient)).toMatchObject({ code: "WRONG_VERSION" });
   });
 
+  test("a broker's release is stored if it sends one", async () => {
+    const cluster = new TestCluster();
+    await cluster.start(0);
+    await cluster.join(new FakeBroker(1, { release: "0.8.0" }));
+    await cluster.join(new FakeBroker(2));
+    expect([...cluster.metadata.state.brokers.values()].map(({ release }) => release)).toEqual(["0.8.0", undefined]);
+  });
+
   test("a stream that sends garbage, or never registers, is closed", async () => {
     const cluster = new TestCluster();
     await cluster.start(1);

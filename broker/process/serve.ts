@@ -171,6 +171,7 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
       host: await hostIdentity(options.dataFolder, options.copy),
       security: securityOf(options),
       heapLimitBytes: getHeapStatistics().heap_size_limit,
+      release: VERSION,
     },
     {
       onFailure: (error) => {

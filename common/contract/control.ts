@@ -53,6 +53,8 @@ export interface Predecessor {
 export interface Registration extends Able {
   readonly type: "register";
   readonly contractVersion: number;
+  /** The broker's version, such as "0.8.0". Absent from brokers of 0.7.0. */
+  readonly release?: string;
   /** "" when the data folder is new. */
   readonly clusterId: string;
   readonly brokerId: BrokerId;

@@ -61,6 +61,8 @@ export interface BrokerRecord extends BrokerRow {
   readonly setAside?: SetAsideSummary;
   /** See `Registration`. */
   readonly heapLimitBytes?: number;
+  /** See `Registration`. A later controller can tell from it, before its takeover, whether it supports the broker. */
+  readonly release?: string;
 }
 
 /** Everything that is stored, as plain values: the content of a snapshot. */

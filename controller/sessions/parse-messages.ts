@@ -243,6 +243,7 @@ const admin = tagged("kind", adminRequests);
 const messages: ChecksByTag<ToController, "type"> = {
   register: object({
     contractVersion: whole(0),
+    release: optional(text),
     clusterId: text,
     brokerId: whole(0),
     incarnation: text,

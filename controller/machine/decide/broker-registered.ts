@@ -37,6 +37,7 @@ export function decideBrokerRegistered(state: State, event: Extract<Event, { kin
       known.storageId !== UNKNOWN_STORAGE &&
       isSameText(known.abilities, registration.abilities) &&
       known.objectStore?.location === registration.objectStore?.location &&
+      known.release === registration.release &&
       known.heapLimitBytes === registration.heapLimitBytes;
     const broker = isWhole ? { ...known, isFenced: false } : recordOf(registration, known.epoch, known);
     const changes: Change[] = known.isFenced || !isWhole ? [{ kind: "broker", broker }] : [];
@@ -98,6 +99,7 @@ function recordOf(registration: Registration, epoch: BrokerEpoch, known: BrokerR
     ...(known?.node === undefined ? {} : { node: known.node }),
     ...(known?.setAside === undefined ? {} : { setAside: known.setAside }),
     ...(registration.abilities === undefined ? {} : { abilities: registration.abilities }),
+    ...(registration.release === undefined ? {} : { release: registration.release }),
     ...(registration.heapLimitBytes === undefined ? {} : { heapLimitBytes: registration.heapLimitBytes }),
     ...(registration.objectStore === undefined
       ? {}
