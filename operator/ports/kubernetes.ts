@@ -155,7 +155,7 @@ export interface Kubernetes {
   list(kind: Kind, options: ListOptions): Promise<Outcome<readonly KubernetesObject[]>>;
   /** Server-side apply as `tidemark-operator`, by force: exactly these fields are ours. */
   apply(object: KubernetesObject): Promise<Outcome<KubernetesObject>>;
-  /** Releases all fields of the field manager `tidemark-operator-retained`. Those without another manager are removed. */
+  /** Releases the fields of the manager `tidemark-operator-retained`. Those without another manager are removed. */
   releaseRetained(service: ObjectReference & { uid: string }): Promise<Outcome<KubernetesObject>>;
   /** Server-side apply of `status` alone, as `tidemark-operator-status`. */
   applyStatus(object: KubernetesObject): Promise<Outcome<KubernetesObject>>;

@@ -128,7 +128,7 @@ test.each<[string, (world: HostedWorld) => void]>([
   expect(world.kubernetes.all("Pod")).toEqual([]);
 });
 
-test("a stopped Cluster opens, also if an operator with another image takes over before its brokers register", async () => {
+test("a stopped Cluster opens, also if another operator takes over before its brokers register", async () => {
   const world = await beforeUpgrade();
   scaleToZero(world);
   Object.assign(world.settings, { image: "tidemark:first", brokerImage: "tidemark:first" });

@@ -10,7 +10,7 @@ export const declinedCondition = (refusal: string): ConditionState => condition(
 
 export const isDeclined = (cluster: ClusterResource): boolean => conditionOf(cluster, "Ready")?.reason === DECLINED;
 
-/** The status before the takeover. All but `Ready` and its summaries is kept: the previous operator may read it again. */
+/** The status before the takeover. Only `Ready` and its summaries change: the previous operator may return. */
 export function statusBeforeTakeover(cluster: ClusterResource, ready: ConditionState, now: string): Status {
   const { generation = 0 } = cluster.metadata;
   const { conditions: previous = [], lastHeartbeatTime: _, ...kept } = cluster.status ?? {};
