@@ -15,31 +15,32 @@ import {
   provenDeletedEnd,
 } from "./log-order.ts";
 
-/** Positive if `a` should lead, negative if `b` should, and 0 if the rule does not decide. */
-type Rule = (a: ReplicaEnd, b: ReplicaEnd, row: PartitionRow) => number;
+interface Pair {
+  readonly a: ReplicaEnd;
+  readonly b: ReplicaEnd;
+  readonly row: PartitionRow;
+  /** Both replicas are known to be last members, so no record was committed without them. */
+  readonly areMembers: boolean;
+}
 
-/**
- * The order of two logs (docs/adr/0043). The first rule that decides wins, and the assignment order breaks a tie.
- * - `members`: both replicas are known to be last members, so no record was committed without them.
- * - `others`: records may have been committed without them, so an earlier epoch may be an uncommitted end.
- */
-const ORDER: readonly Readonly<Record<"members" | "others", Rule>>[] = [
-  // 1. The log with committed records that the other lacks. A lossy election may have discarded those of a non-member.
-  {
-    members: (a, b) => (haveHighWatermarks(a, b) ? compareCommits(a, b) : 0),
-    others: compareCurrentCommits,
-  },
-  // 2. The later last epoch, then the higher end. But if members agree on what is committed, the earlier epoch wins
-  // where they diverge: a leader that has lost its log end unnoticed appends a later epoch in place of committed
-  // records. Had the later epoch committed a record there, the other member would have synced its truncation first.
-  {
-    members: (a, b) => (agreeOnCommits(a, b) ? compareAboveCommits(a, b) : compareEnds(a, b)),
-    others: compareEnds,
-  },
-  // 3. The intact replica.
-  { members: compareDamage, others: compareDamage },
-  // 4. The replica in the ELR.
-  { members: compareElr, others: compareElr },
+interface Rule {
+  readonly applies: (pair: Pair) => boolean;
+  /** Positive if `a` should lead, negative if `b` should, and 0 if the rule does not decide. */
+  readonly compare: (a: ReplicaEnd, b: ReplicaEnd, row: PartitionRow) => number;
+}
+
+/** The order of two logs (docs/adr/0043). The first rule that decides wins, and the assignment order breaks a tie. */
+const ORDER: readonly Rule[] = [
+  // 1. The log with committed records that the other lacks.
+  { applies: areCommitsTrusted, compare: compareCommits },
+  // 2. The earlier epoch where the logs diverge, or else the longer log.
+  { applies: areAgreeingMembers, compare: compareAboveCommits },
+  // 3. A log with records, then the later last epoch, then the higher end.
+  { applies: (pair) => !areAgreeingMembers(pair), compare: compareEnds },
+  // 4. The intact replica.
+  { applies: () => true, compare: compareDamage },
+  // 5. The replica in the ELR.
+  { applies: () => true, compare: compareElr },
 ];
 
 /**
@@ -49,30 +50,49 @@ const ORDER: readonly Readonly<Record<"members" | "others", Rule>>[] = [
 export function greatestEnd(row: PartitionRow, ends: readonly ReplicaEnd[]): ReplicaEnd | null {
   // A member with an empty log may have lost its directory. An emptied log still shows where the records ended.
   const members = ends.filter((end) => isLastMember(row, end.broker) && contentOf(end) !== "empty");
-  const member = greatestOf(row, members, isLastIsrKnown(row) ? "members" : "others");
-  if (member === null) return greatestOf(row, ends, "others");
+  const member = greatestOf(row, members, { areMembers: isLastIsrKnown(row) });
+  if (member === null) return greatestOf(row, ends, { areMembers: false });
   // A member wins a tie: only members are known to have the log start of every confirmed deletion.
   const better = ends.filter(
     (end) =>
       continues(end, { prefix: member }) || continuesEmptied(row, end, member) || hasLostCommits(row, end, member),
   );
-  return greatestOf(row, better, "others") ?? member;
+  return greatestOf(row, better, { areMembers: false }) ?? member;
 }
 
-function greatestOf(row: PartitionRow, ends: readonly ReplicaEnd[], column: "members" | "others"): ReplicaEnd | null {
-  const compare = (a: ReplicaEnd, b: ReplicaEnd): number =>
-    ORDER.reduce((order, rules) => order || rules[column](a, b, row), 0);
+function greatestOf(
+  row: PartitionRow,
+  ends: readonly ReplicaEnd[],
+  { areMembers }: Pick<Pair, "areMembers">,
+): ReplicaEnd | null {
   let best: ReplicaEnd | null = null;
   for (const replica of row.replicas) {
     const end = ends.find(({ broker }) => broker === replica);
-    if (end !== undefined && (best === null || compare(end, best) > 0)) best = end;
+    if (end !== undefined && (best === null || orderOf({ a: end, b: best, row, areMembers }) > 0)) best = end;
   }
   return best;
 }
 
-function compareCurrentCommits(a: LogTail, b: LogTail, row: PartitionRow): number {
-  const order = compareCommits(a, b);
-  return isCurrent(row, order > 0 ? a : b) ? order : 0;
+function orderOf(pair: Pair): number {
+  for (const { applies, compare } of ORDER) {
+    const order = applies(pair) ? compare(pair.a, pair.b, pair.row) : 0;
+    if (order !== 0) return order;
+  }
+  return 0;
+}
+
+/** A lossy election may have discarded the committed records of a replica that is not a member. */
+function areCommitsTrusted({ a, b, row, areMembers }: Pair): boolean {
+  return areMembers ? haveHighWatermarks(a, b) : isCurrent(row, compareCommits(a, b) > 0 ? a : b);
+}
+
+/**
+ * Between such members the last epoch misleads: a leader that has lost its log end unnoticed appends a later epoch in
+ * place of committed records. Had that epoch committed a record there, the other member would have synced its
+ * truncation first. Between other replicas, the earlier epoch may be an uncommitted end.
+ */
+function areAgreeingMembers({ a, b, areMembers }: Pair): boolean {
+  return areMembers && agreeOnCommits(a, b);
 }
 
 function compareDamage(a: ReplicaEnd, b: ReplicaEnd, row: PartitionRow): number {
