@@ -8,7 +8,7 @@ export interface LogTail {
   /** `NO_EPOCH` if the log has no records. */
   readonly lastEpoch: LeaderEpoch;
   readonly logEnd: Offset;
-  /** Absent from brokers of version 0.1.0, and if the broker cannot list the leader epochs above it. */
+  /** Absent if the broker cannot list the leader epochs above it. */
   readonly highWatermark?: Offset | undefined;
   /**
    * The leader epochs before `lastEpoch` that end at or above the high watermark, oldest first. Absent: none. If no

@@ -86,8 +86,8 @@ export function eligibilityOf(row: PartitionRow, broker: BrokerId): Eligibility 
 }
 
 /**
- * The first doubt: the replica has crashed, and may have lost its log end unnoticed. A controller without
- * `COMPARISON_FEATURE` may have elected a replica that is still listed.
+ * The first doubt: the replica has crashed, and may have lost its log end unnoticed. A row that a controller before
+ * version 0.3.0 has stored may list its leader.
  */
 export const isUncompared = (row: PartitionRow, broker: BrokerId): boolean =>
   broker !== row.leader && row.uncompared?.includes(broker) === true;
