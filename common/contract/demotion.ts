@@ -90,7 +90,6 @@ export interface DemotionProgress {
 /** Why a degraded broker is not demoted. */
 export type DemotionObstacle =
   | "Disabled"
-  | "UpgradeRequired"
   /** No single broker or node explains all waits, as under general overload. */
   | "NoSingleCause"
   /** The broker does far more work than the other brokers, or its own traffic fills its links. */
@@ -130,7 +129,6 @@ export function evidenceText(evidence: Evidence | RequestedDemotion): string {
 
 const OBSTACLE_TEXTS: Readonly<Record<DemotionObstacle, string>> = {
   Disabled: "broker.demotion.enable is false",
-  UpgradeRequired: "a broker is older than version 0.6.0",
   NoSingleCause: "no single broker or node explains all waits, so the cluster may be overloaded",
   Busy: "its own load explains the waits",
   OtherBrokerDemoted: "another broker is demoted",

@@ -26,7 +26,6 @@ export type HealingBlock =
   | "NoSpareNode"
   | "NoDiskSpace"
   | "PartitionLimit"
-  | "UpgradeRequired"
   | "PlanningFailed"
   | "TopicExcluded"
   | "ReassignmentInProgress";

@@ -14,7 +14,6 @@ export type StallReason =
   | "ReplicaNeeded"
   /** A broker has paused its copies, because its disk is nearly full. */
   | "CopyPaused"
-  | "UpgradeRequired"
   /** No other reason applies, and the bytes to copy do not decrease. */
   | "NoProgress"
   /** The planner fails for a drain or a rebalance. */

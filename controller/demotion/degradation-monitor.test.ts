@@ -1,6 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId, type Incarnation, type StorageId } from "#base/ids.ts";
-import { FakeBroker } from "../testing/cluster.ts";
 import { DegradedCluster, reportingBroker, saturating, waitsFor } from "../testing/degraded-cluster.ts";
 
 const SLOW_DISK = { diskWaitMs: 2000 };
@@ -175,13 +174,10 @@ describe("the verdict", () => {
     expect(cluster.demotedIds).toEqual([]);
   });
 
-  test("only names the broker while demotion is off, or a broker is too old", async () => {
-    const off = await DegradedCluster.started(3, { "broker.demotion.enable": "false" });
-    const mixed = await DegradedCluster.started();
-    await mixed.join(new FakeBroker(4, { abilities: [] }));
-    for (const cluster of [off, mixed]) await cluster.report({ 1: SLOW_DISK }, 6000);
-    expect([off, mixed].map(suspectsOf)).toEqual([["1 Disabled"], ["1 UpgradeRequired"]]);
-    expect([...off.demotedIds, ...mixed.demotedIds]).toEqual([]);
+  test("only names the broker while demotion is off", async () => {
+    const cluster = await DegradedCluster.started(3, { "broker.demotion.enable": "false" });
+    await cluster.report({ 1: SLOW_DISK }, 6000);
+    expect([suspectsOf(cluster), cluster.demotedIds]).toEqual([["1 Disabled"], []]);
   });
 });
 

@@ -3,7 +3,6 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { brokerId } from "#base/ids.ts";
 import { isCopying } from "../moves/move-queue.ts";
 import { reassignmentObstacle } from "../moves/stall-causes.ts";
-import { FakeBroker } from "../testing/cluster.ts";
 import { DegradedCluster, waitsFor } from "../testing/degraded-cluster.ts";
 
 const isrsOf = (cluster: DegradedCluster) =>
@@ -197,14 +196,11 @@ describe("a requested demotion", () => {
     expect(cluster.demotions).toMatchObject({ 1: { reason: "Requested", isForced: true } });
   });
 
-  test("has no probation, and ends when a broker of an older version registers", async () => {
+  test("has no probation", async () => {
     const cluster = await DegradedCluster.started(3, { "broker.demotion.probation.ms": "1000" });
     await cluster.demote(1);
     await cluster.pass(5000);
     expect(cluster.demotedIds).toEqual([1]);
-    await cluster.join(new FakeBroker(4, { abilities: [] }));
-    expect(await cluster.demote(2)).toMatchObject({ errorCode: kafkaErrors.UNSUPPORTED_VERSION });
-    expect(cluster.demotedIds).toEqual([]);
   });
 
   test("is rejected for an unknown broker, and for the last available broker", async () => {

@@ -19,9 +19,6 @@ const ADVICE: Readonly<Record<HealingBlock, string>> = {
   NoSpareNode: "every spare broker shares a node with another replica. Add a broker on another node.",
   NoDiskSpace: "no spare broker has enough disk space. Enlarge the volumes, or add a broker.",
   PartitionLimit: "every spare broker is at its partition limit. Give the brokers more memory, or add a broker.",
-  UpgradeRequired:
-    "a broker older than 0.3.0 cannot confirm that its replica is synced to disk. Restart those brokers with the new " +
-    "version, one at a time.",
   PlanningFailed: "the planner has failed. Report the error in the controller's log, and reassign the partitions.",
   TopicExcluded: "the topic is in spec.balancing.excludedTopics. Remove it from the list, or reassign its partitions.",
   ReassignmentInProgress:
@@ -39,7 +36,6 @@ export function* blockedStatus(state: State, blocked: readonly Blocked[]): Plann
   // Messages name no topic, because clients without access to the topic can read them.
   return [...counts].map(([reason, partitions]) => {
     const subject = partitions === 1 ? "1 partition" : `${partitions} partitions`;
-    const outcome = reason === "UpgradeRequired" ? "stay assigned to a broker that is down" : "are not re-created";
-    return { reason, partitions, message: `Replicas of ${subject} ${outcome}: ${ADVICE[reason]}` };
+    return { reason, partitions, message: `Replicas of ${subject} are not re-created: ${ADVICE[reason]}` };
   });
 }

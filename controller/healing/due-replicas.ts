@@ -9,7 +9,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import type { Planning } from "#planner/model.ts";
 import { clusterGuard, optionsGuard, partitionGuard, reassignAfterMs } from "../machine/healing-guards.ts";
 import { isDraining, moveOf, type PlannedMove } from "../machine/planned-moves.ts";
-import { awaitsUpgrade, isTargetInSync, targetOf } from "../machine/reassignment.ts";
+import { targetOf } from "../machine/reassignment.ts";
 import { hasLeader, isAlive, partitionOf, type State } from "../machine/state.ts";
 import type { ReplicaWaits } from "./replica-waits-state.ts";
 
@@ -73,7 +73,6 @@ export function* findDue(state: State, { waits, options, nowMs }: Circumstances)
       const row = partitionOf(state, wait);
       if (row === null || row.isr.includes(broker)) continue;
       for (const target of row.adding) if (isOutOfSpace(state, row, target)) expire(row, target);
-      if (isTargetInSync(row) && awaitsUpgrade(state, row)) stalled.set(row, { row, reason: "UpgradeRequired" });
       if (awaitsRepair(state, row)) stalled.set(row, { row, reason: "RecordsDamaged" });
       if (!targetOf(row).includes(broker)) continue;
       const isAdding = row.adding.includes(broker);

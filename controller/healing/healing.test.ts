@@ -138,19 +138,6 @@ describe("the replicas of a broker that is down", () => {
     expect([cluster.row(0).adding, cluster.row(1).adding]).toEqual([[4], []]);
   });
 
-  test("stay assigned until the broker of their substitute can confirm a sync", async () => {
-    const cluster = await started(3);
-    await cluster.restart(4, { abilities: [] });
-    await cluster.lose([1]);
-    await cluster.catchUp(4);
-    await cluster.pass(1000);
-    expect([cluster.row().isr, cluster.row().removing, cluster.reasons]).toEqual([[4, 2, 3], [1], ["UpgradeRequired"]]);
-    await cluster.lose([4], 0);
-    await cluster.restart(4);
-    await cluster.catchUp(4);
-    expect([cluster.row().replicas, cluster.reasons]).toEqual([[4, 2, 3], []]);
-  });
-
   test("are reported as blocked while no available replica can repair the leader's damaged records", async () => {
     const cluster = await started(4);
     await cluster.lose([1]);

@@ -7,7 +7,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import type { StallReason } from "#contract/stalled-moves.ts";
 import { canReportEnd } from "../machine/offline-partitions.ts";
 import { isDraining, isReplacing } from "../machine/planned-moves.ts";
-import { awaitsUpgrade, isTargetInSync, targetOf } from "../machine/reassignment.ts";
+import { isTargetInSync, targetOf } from "../machine/reassignment.ts";
 import { hasLeader, isAlive, isDemoted, type State } from "../machine/state.ts";
 
 export interface StallCause {
@@ -25,7 +25,7 @@ export function reassignmentObstacle(
   const target = targetOf(row);
   const hasNoSuccessor = row.removing.includes(row.leader) && target.every((broker) => isDemoted(state, broker));
   if (hasNoSuccessor) return { reason: "TargetDemoted", broker: target[0]! };
-  if (isTargetInSync(row)) return awaitsUpgrade(state, row) ? { reason: "UpgradeRequired" } : null;
+  if (isTargetInSync(row)) return null;
   for (const broker of target.filter((id) => !row.isr.includes(id))) {
     if (!changesAssignment(row) && !canReportEnd(state, row, broker)) return { reason: "ReplicaNeeded", broker };
     if (!isAlive(state, broker)) return { reason: "TargetDown", broker };
@@ -84,8 +84,6 @@ export function stallAdvice(state: State, { reason, broker }: StallCause): strin
         `broker ${broker} has paused the copy, because its disk is nearly full. Expand the disk, delete records, or ` +
         "cancel the reassignment."
       );
-    case "UpgradeRequired":
-      return "a broker older than 0.3.0 cannot confirm that its replica is synced to disk. Upgrade the brokers.";
     case "NoProgress":
       return (
         `the replica on broker ${broker} makes no progress. Raise the throttle above the produce rate, if one is ` +

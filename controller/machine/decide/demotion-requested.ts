@@ -1,5 +1,4 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { can, DEMOTION } from "#contract/abilities.ts";
 import { forcingOf, type RequestedDemotion } from "#contract/demotion.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
@@ -30,11 +29,6 @@ export function decideDemotionRequested(state: State, event: Extract<Event, { ki
       return rejected(kafkaErrors.POLICY_VIOLATION, message);
     }
     return record.demotion === undefined ? accepted() : accepted(demotionChange(record, undefined));
-  }
-  const older = state.brokers.values().find((other) => !can(other, DEMOTION));
-  if (older !== undefined) {
-    const message = `Broker ${older.id} is older than version 0.6.0, and does not support demotion. Upgrade it first.`;
-    return rejected(kafkaErrors.UNSUPPORTED_VERSION, message);
   }
   const hasOtherBroker = state.brokers.keys().some((id) => id !== broker && isAvailable(state, id));
   if (record.demotion === undefined && !hasOtherBroker) {

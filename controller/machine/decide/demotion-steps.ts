@@ -1,7 +1,7 @@
 import { isAutomatic } from "#contract/demotion.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
-import { demotionChange, isObsolete } from "../demotion/demoted-brokers.ts";
+import { demotesAutomatically, demotionChange } from "../demotion/demoted-brokers.ts";
 import {
   eligibleSuccessor,
   isSpareFollower,
@@ -21,14 +21,14 @@ export function decideDemotionStep(state: State, event: DemotionEvent): Decision
   if (record === undefined) return decided([]);
   const { demotion } = record;
   if (event.kind === "brokerDegraded") {
-    const mayDemote = demotion === undefined && isAlive(state, broker) && !isObsolete(state, event.demotion);
+    const mayDemote = demotion === undefined && isAlive(state, broker) && demotesAutomatically(state);
     return decided(mayDemote ? [demotionChange(record, event.demotion)] : []);
   }
   if (demotion === undefined) return decided([]);
   switch (event.kind) {
     case "demotionEnded":
       // An administrator may have taken over the demotion since the event was submitted.
-      return decided(isAutomatic(demotion) || isObsolete(state, demotion) ? [demotionChange(record, undefined)] : []);
+      return decided(isAutomatic(demotion) ? [demotionChange(record, undefined)] : []);
     case "demotedFollowersFound": {
       const spared = partitionsWhere(state, (row) => isSpareFollower(state, row, broker));
       return decided(spared.flatMap(({ row }) => rowChanges(state, row, withoutFollower(row, broker))));

@@ -1,21 +1,16 @@
 import type { BrokerId } from "#base/ids.ts";
-import { canAll, DEMOTION } from "#contract/abilities.ts";
 import type { Registration } from "#contract/control.ts";
 import { type Demotion, type DemotionObstacle, isAutomatic } from "#contract/demotion.ts";
 import type { Change } from "../changes.ts";
 import { type BrokerRecord, clusterConfigOf, type State, UNKNOWN_STORAGE } from "../state.ts";
-
-/** A leader of an older version would keep proposing a demoted follower, and waiting for it. */
-const supportsDemotion = (state: State): boolean => canAll([...state.brokers.values()], DEMOTION);
 
 export function demotionChange(record: BrokerRecord, demotion: Demotion | undefined): Change {
   const { demotion: _, ...undemoted } = record;
   return { kind: "broker", broker: demotion === undefined ? undemoted : { ...undemoted, demotion } };
 }
 
-/** Whether the demotion must end, because a broker was rolled back or automatic demotion was turned off. */
-export const isObsolete = (state: State, demotion: Demotion): boolean =>
-  !supportsDemotion(state) || (isAutomatic(demotion) && !clusterConfigOf(state).brokerDemotionEnable);
+/** While this is false, no automatic demotion starts, and the running ones end. */
+export const demotesAutomatically = (state: State): boolean => clusterConfigOf(state).brokerDemotionEnable;
 
 /** A restart alone repairs nothing, but a new volume ends an automatic demotion. */
 export function demotionAfterRestart(known: BrokerRecord, { storageId }: Registration): Demotion | undefined {
@@ -45,8 +40,7 @@ export function demotionObstacle(
   suspects: readonly BrokerId[],
   { isHanging, isBackingOff }: { isHanging: boolean; isBackingOff: boolean },
 ): DemotionObstacle | null {
-  if (!clusterConfigOf(state).brokerDemotionEnable) return "Disabled";
-  if (!supportsDemotion(state)) return "UpgradeRequired";
+  if (!demotesAutomatically(state)) return "Disabled";
   if (rivalDemotions(state, suspects).length > 0) return "OtherBrokerDemoted";
   // The remaining obstacles preserve the cluster's capacity, to which a broker that hangs adds nothing.
   if (isHanging) return null;

@@ -4,7 +4,7 @@ import { isAutomatic, type Suspect } from "#contract/demotion.ts";
 import type { DemotionEvent } from "../events.ts";
 import { type BrokerRecord, clusterConfigOf, isAvailable } from "../state.ts";
 import { type ClusterWaits, CURRENT_MS, endingAfter, verdictOf } from "./cluster-waits.ts";
-import { demotionObstacle, isObsolete, rivalDemotions } from "./demoted-brokers.ts";
+import { demotionObstacle, demotesAutomatically, rivalDemotions } from "./demoted-brokers.ts";
 import { nextPenaltyMs, type Penalty } from "./penalty.ts";
 import { hasPassed, nextProbation, type Probation } from "./probation.ts";
 import { type Incumbent, outcomeOf } from "./rivals.ts";
@@ -63,14 +63,11 @@ export function reviewDemotions(
   const probations = new Map<BrokerId, Probation>();
   const events: DemotionEvent[] = [];
   for (const { id: broker, demotion } of seen.state.brokers.values()) {
-    if (demotion === undefined) continue;
-    let isOver = isObsolete(seen.state, demotion);
-    if (isAutomatic(demotion)) {
-      const demoted = { broker, demotion, remainingMembers: () => remainingMembersOf(broker) };
-      const probation = nextProbation(seen, demoted, policy.probations.get(broker));
-      probations.set(broker, probation);
-      isOver ||= hasPassed(seen, demoted, probation);
-    }
+    if (!isAutomatic(demotion)) continue;
+    const demoted = { broker, demotion, remainingMembers: () => remainingMembersOf(broker) };
+    const probation = nextProbation(seen, demoted, policy.probations.get(broker));
+    probations.set(broker, probation);
+    const isOver = !demotesAutomatically(seen.state) || hasPassed(seen, demoted, probation);
     if (isOver) events.push({ kind: "demotionEnded", broker, cause: "demotion-ended" });
   }
   return { policy: { ...policy, probations }, events };
