@@ -2,13 +2,12 @@ import type { Clock } from "#base/clock.ts";
 import { type BrokerId, type Offset, partitionKey, type TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { PartitionName } from "#contract/control.ts";
-import { COMPARISON_FEATURE } from "#contract/features.ts";
-import { KEEP_REASONS, type KeepReason, keepReasonOf, type RemovedCopy } from "#contract/removed-copies.ts";
+import { KEEP_REASONS, keepReasonOf, UNEXAMINED_COPY } from "#contract/removed-copies.ts";
 import { isRemoved } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Scheduler } from "../tasks/scheduler.ts";
 import type { Task } from "../tasks/task.ts";
-import type { ClusterView, ControllerLink } from "./cluster-view.ts";
+import type { ClusterView } from "./cluster-view.ts";
 import type { RecordKeeper } from "./follower/record-keeper.ts";
 import type { StoredName } from "./log-store.ts";
 import type { Replica } from "./replica.ts";
@@ -24,7 +23,6 @@ interface RemovalHost {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly cluster: ClusterView;
-  readonly controller: ControllerLink;
   readonly keeper: RecordKeeper;
   get(topicId: TopicId, partition: number): Replica | undefined;
   /** Whether the partition has a directory that could not be opened. */
@@ -64,7 +62,8 @@ export class RemovedReplicas {
   /** The row lists this broker in `removed`. To be called for each such row. */
   onRow(name: StoredName, row: PartitionRow): void {
     const replica = this.#host.get(name.topicId, name.partition);
-    if (this.#reasonOf(row, { isEmpty: this.#isEmpty(name, replica) }) === null) return this.#delete(name);
+    const copy = { isEmpty: this.#isEmpty(name, replica), isCompared: false };
+    if (keepReasonOf(row, copy) === null) return this.#delete(name);
     // The replica goes offline, but stays open, so that a reassignment can add it again with its records.
     replica?.applyRow(row);
     (this.#kept.get(partitionKey(name)) ?? this.#add(name)).task.wake();
@@ -98,15 +97,10 @@ export class RemovedReplicas {
     return isRemoved(row, this.#host.me) ? row : undefined;
   }
 
-  #reasonOf(row: PartitionRow, { isEmpty = false, isCompared = false }: Partial<RemovedCopy> = {}): KeepReason | null {
-    const isSyncReported = this.#host.controller.hasFeature(COMPARISON_FEATURE);
-    return keepReasonOf(row, { isEmpty, isSyncReported, isCompared });
-  }
-
   #isComparisonDue(copy: KeptCopy): boolean {
     const row = this.#rowOf(copy);
     const isKept = !this.#tasks.isStopped && this.#kept.get(partitionKey(copy.name)) === copy;
-    return isKept && row !== undefined && this.#reasonOf(row) === "comparisonDue";
+    return isKept && row !== undefined && keepReasonOf(row, UNEXAMINED_COPY) === "comparisonDue";
   }
 
   async #settle(copy: KeptCopy): Promise<void> {
@@ -124,7 +118,8 @@ export class RemovedReplicas {
     };
     const outcome = await keeper.keepMissing(replica ?? name, { row, isWanted });
     if (outcome === null || !isWanted()) return;
-    if (this.#reasonOf(this.#rowOf(copy)!, { isCompared: true }) === null) this.#delete(name, outcome.keepFrom);
+    const compared = { isEmpty: false, isCompared: true };
+    if (keepReasonOf(this.#rowOf(copy)!, compared) === null) this.#delete(name, outcome.keepFrom);
   }
 
   #delete(name: StoredName, keepFrom?: Offset): void {
@@ -138,7 +133,7 @@ export class RemovedReplicas {
       const row = this.#rowOf(copy);
       if (row === undefined) this.forget(copy.name);
       if (row === undefined || nowMs - copy.sinceMs < FIRST_WARNING_MS) return [];
-      return [{ reason: this.#reasonOf(row)!, name: `${copy.name.topic}-${copy.name.partition}` }];
+      return [{ reason: keepReasonOf(row, UNEXAMINED_COPY)!, name: `${copy.name.topic}-${copy.name.partition}` }];
     });
     for (const [reason, copies] of Map.groupBy(waiting, ({ reason }) => reason)) {
       const partitions = copies.slice(0, NAMED_MAX).map(({ name }) => name);

@@ -66,7 +66,7 @@ export class ReplicaAssignments {
     this.#directories = parts.directories;
     this.#failed = parts.failed;
     this.#reports = parts.reports;
-    const { me, clock, logger, cluster, controller, keeper } = host;
+    const { me, clock, logger, cluster, keeper } = host;
     const copies = {
       get: (topicId: TopicId, partition: number) => this.#table.get(topicId, partition),
       isUnopened: (name: StoredName) => this.#directories.isUnopened(name),
@@ -74,7 +74,7 @@ export class ReplicaAssignments {
       onStorageFailure: (error: unknown) => host.onStorageFailure(error),
     };
     this.#copies = copies;
-    this.#kept = new RemovedReplicas({ me, clock, logger, cluster, controller, keeper, ...copies }, parts.tasks);
+    this.#kept = new RemovedReplicas({ me, clock, logger, cluster, keeper, ...copies }, parts.tasks);
   }
 
   /** Acts on a partition's row. The metadata image already contains it. */

@@ -11,7 +11,6 @@ test.each<[string, object, Partial<RemovedCopy>, KeepReason | null]>([
   ["is kept without a leader", offline, { isCompared: true }, "offline"],
   ["is kept below min ISR", { isr: [1] }, { isCompared: true }, "belowMinIsr"],
   ["is kept until the replicas have synced", { awaitsSync: true }, { isCompared: true }, "unsynced"],
-  ["waits for no sync that no controller reports", { awaitsSync: true }, { isSyncReported: false }, "comparisonDue"],
   ["is deleted at once if it is empty", offline, { isEmpty: true }, null],
 ])("a removed copy %s", (_, row, copy, reason) => {
   expect(keepReasonOf({ ...healthy, ...row } as unknown as PartitionRow, { ...UNEXAMINED_COPY, ...copy })).toBe(reason);

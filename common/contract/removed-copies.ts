@@ -31,20 +31,18 @@ export function replicaShortageOf(row: PartitionRow): "offline" | "belowMinIsr" 
 export interface RemovedCopy {
   /** It has no records, not even pending ones. */
   readonly isEmpty: boolean;
-  /** False after a rollback to version 0.2.0, whose controller never clears `awaitsSync`. */
-  readonly isSyncReported: boolean;
   /** It was compared with the log of the row's leader, and the records that the leader lacks are set aside. */
   readonly isCompared: boolean;
 }
 
 /** A copy with records, of which only the row is known. */
-export const UNEXAMINED_COPY: RemovedCopy = { isEmpty: false, isSyncReported: true, isCompared: false };
+export const UNEXAMINED_COPY: RemovedCopy = { isEmpty: false, isCompared: false };
 
 /** Null if a broker that the row lists as `removed` may delete its copy now. Otherwise the first step that remains. */
 export function keepReasonOf(row: PartitionRow, copy: RemovedCopy): KeepReason | null {
   if (copy.isEmpty) return null;
   const shortage = replicaShortageOf(row);
   if (shortage !== null) return shortage;
-  if (row.awaitsSync === true && copy.isSyncReported) return "unsynced";
+  if (row.awaitsSync === true) return "unsynced";
   return copy.isCompared ? null : "comparisonDue";
 }

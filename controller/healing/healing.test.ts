@@ -1,6 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId, type Incarnation, offset } from "#base/ids.ts";
-import { ABILITIES, SYNCS_REASSIGNMENTS } from "#contract/abilities.ts";
 import type { Registration } from "#contract/control.ts";
 import { DEFAULT_BALANCING, DEFAULT_MOVE_OPTIONS } from "#contract/balancing.ts";
 import type { ReplicaDamage } from "#contract/damage.ts";
@@ -44,7 +43,7 @@ class HealingCluster extends TestCluster {
 
   async restart(id: number, different: Partial<Registration> = {}): Promise<void> {
     const incarnation = `${id}-${this.brokers.length}` as Incarnation;
-    await this.join(new FakeBroker(id, { incarnation, abilities: [SYNCS_REASSIGNMENTS], ...different }));
+    await this.join(new FakeBroker(id, { incarnation, ...different }));
   }
 
   async catchUp(id: number, partition = 0): Promise<void> {
@@ -155,8 +154,7 @@ describe("the replicas of a broker that is down", () => {
 
   test.each([OFFSETS_TOPIC, TRANSACTIONS_TOPIC])("are re-created for the internal topic %s", async (name) => {
     const cluster = new HealingCluster({ config });
-    await cluster.start(0);
-    for (const id of [1, 2, 3, 4]) await cluster.restart(id, { abilities: ABILITIES });
+    await cluster.start(4);
     await cluster.createTopic(name, [[1, 2, 3]]);
     await cluster.lose([1]);
     expect(cluster.healing.movingPartitions).toBeGreaterThan(0);

@@ -1,6 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId, type Incarnation } from "#base/ids.ts";
-import { ABILITIES } from "#contract/abilities.ts";
 import { DEFAULT_BALANCING, DEFAULT_MOVE_OPTIONS } from "#contract/balancing.ts";
 import type { AdminResponse } from "#contract/admin-calls.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -39,17 +38,8 @@ function confirm(cluster: TestCluster, broker: number, row: PartitionRow): void 
 }
 
 describe("the removal of a replica", () => {
-  /** Broker 4 is of an older version. */
-  async function withAbilities(): Promise<TestCluster> {
-    const cluster = new TestCluster();
-    await cluster.start(0);
-    for (const id of [1, 2, 3, 4]) await cluster.join(new FakeBroker(id, { abilities: id === 4 ? [] : ABILITIES }));
-    await cluster.createTopic("t", [[1, 2]]);
-    return cluster;
-  }
-
   test.each([[[1, 3]], [[3, 2]], [[1]]])("waits until the leader reports that %j have synced", async (target) => {
-    const cluster = await withAbilities();
+    const cluster = await startedWith(3, [[1, 2]]);
     const outdated = cluster.row();
     await reassign(cluster, target);
     await inSync(cluster, [...cluster.row().replicas]);
@@ -63,7 +53,7 @@ describe("the removal of a replica", () => {
   });
 
   test("keeps the data, also after a cancellation, until the leader reports a later sync", async () => {
-    const cluster = await withAbilities();
+    const cluster = await startedWith(3, [[1, 2]]);
     await reassign(cluster, [1, 3]);
     await reassign(cluster, [1, 2]);
     await cluster.pass(2000);
@@ -74,7 +64,7 @@ describe("the removal of a replica", () => {
 
   /** Broker 3 is removed, and has yet to confirm that. */
   async function withSpareCopy(): Promise<TestCluster> {
-    const cluster = await withAbilities();
+    const cluster = await startedWith(3, [[1, 2]]);
     await reassign(cluster, [1, 3]);
     await reassign(cluster, [1, 2]);
     await cluster.pass(2000);
@@ -100,13 +90,6 @@ describe("the removal of a replica", () => {
     const short = cluster.row();
     await cluster.reportSynced(short);
     expect(cluster.row()).toMatchObject({ awaitsSync: true, minIsr: 2, partitionEpoch: short.partitionEpoch });
-  });
-
-  test("does not wait if a target broker cannot sync on request", async () => {
-    const cluster = await withAbilities();
-    await reassign(cluster, [1, 4]);
-    await inSync(cluster, [1, 2, 4]);
-    expect(cluster.row().removed).toEqual([2]);
   });
 });
 

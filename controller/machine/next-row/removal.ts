@@ -2,7 +2,7 @@ import { replicaShortageOf } from "#contract/removed-copies.ts";
 import { hasRemovedCopies } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { withFittingMinIsr } from "../min-isr.ts";
-import { awaitsTargetSync, awaitsUpgrade, canSync, isTargetInSync } from "../reassignment.ts";
+import { isTargetInSync } from "../reassignment.ts";
 import { withoutReplicas } from "../standing/transitions.ts";
 import type { State } from "../state.ts";
 import { spareReplicasOf } from "../surplus-copies.ts";
@@ -18,17 +18,15 @@ export function withoutSpareReplicas(
   { isTargetSynced }: { isTargetSynced: boolean },
 ): PartitionRow {
   const row = withoutReplicas(draft, spareReplicasOf(draft));
-  const isDone =
-    isTargetInSync(row) &&
-    !row.removing.includes(row.leader) &&
-    !awaitsUpgrade(state, row) &&
-    (isTargetSynced || !awaitsTargetSync(state, row));
+  // Without a sync, a power loss on the target could lose records of any age.
+  const mayRemove = isTargetSynced || row.removing.length === 0;
+  const isDone = mayRemove && isTargetInSync(row) && !row.removing.includes(row.leader);
   const next = isDone ? withFittingMinIsr(state, { ...withoutReplicas(row, row.removing), adding: [] }) : row;
   const hasRemovedNow = next.replicas.length < draft.replicas.length;
   const isShort = hasRemovedCopies(next) && replicaShortageOf(next) !== null;
   // Records are committed up to the moment of a removal, and no sync precedes a cancellation.
   const needsSync = hasRemovedNow || isShort || (next.awaitsSync === true && !isTargetSynced);
-  if (needsSync && canSync(state, next.replicas)) return { ...next, awaitsSync: true };
+  if (needsSync) return { ...next, awaitsSync: true };
   return next.awaitsSync === undefined ? next : { ...next, awaitsSync: undefined };
 }
 

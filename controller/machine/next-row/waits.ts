@@ -1,7 +1,6 @@
 import { intactHolders, replicaShortageOf } from "#contract/removed-copies.ts";
 import { hasRemovedCopies, isEligible } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { canSync } from "../reassignment.ts";
 import { hasLeader, type State } from "../state.ts";
 import { hasObjectStore, usesStore } from "../tiering/store-location.ts";
 
@@ -14,7 +13,7 @@ interface RowStep {
 export function withWaits(state: State, step: RowStep): PartitionRow {
   let row = step.after;
   if (needsStoreCheck(state, step)) row = { ...row, awaitsStore: true };
-  if (needsNewSync(state, step)) row = { ...row, awaitsSync: true };
+  if (needsNewSync(step)) row = { ...row, awaitsSync: true };
   return row;
 }
 
@@ -32,10 +31,10 @@ function needsStoreCheck(state: State, { before, after }: RowStep): boolean {
 
 /**
  * Removed brokers keep their copies again if the partition is short of replicas, or has an intact in-sync replica that
- * the last sync did not cover. Brokers of version 0.3.0 keep their copies only while `awaitsSync` is set.
+ * the last sync did not cover.
  */
-function needsNewSync(state: State, { before, after }: RowStep): boolean {
-  if (!hasRemovedCopies(after) || after.awaitsSync === true || !canSync(state, after.replicas)) return false;
+function needsNewSync({ before, after }: RowStep): boolean {
+  if (!hasRemovedCopies(after) || after.awaitsSync === true) return false;
   const synced = intactHolders(before);
   return replicaShortageOf(after) !== null || intactHolders(after).some((broker) => !synced.includes(broker));
 }

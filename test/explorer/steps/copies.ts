@@ -52,7 +52,7 @@ export function* copySteps(world: World, broker: Broker): Generator<Step> {
   if (!row.removed.includes(id)) return;
   const isEmpty = log.logStart === endOf(log) && pending === null;
   // The step compares the copy itself, which needs a running leader.
-  if (keepReasonOf(row, { isEmpty, isSyncReported: true, isCompared: leader !== null }) === null) {
+  if (keepReasonOf(row, { isEmpty, isCompared: leader !== null }) === null) {
     const label = (): string => `broker ${id} deletes its removed replica`;
     yield { label, isAutomatic: true, run: (next) => deleteRemoved(next, next.broker(id)) };
   }

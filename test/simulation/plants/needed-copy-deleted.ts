@@ -4,8 +4,8 @@ export * from "#contract/removed-copies.ts";
 
 export const replicaShortageOf: typeof original.replicaShortageOf = () => null;
 
-export const keepReasonOf: typeof original.keepReasonOf = (row, { isEmpty, isSyncReported, isCompared }) => {
+export const keepReasonOf: typeof original.keepReasonOf = (row, { isEmpty, isCompared }) => {
   if (isEmpty) return null;
-  if (row.awaitsSync === true && isSyncReported) return "unsynced";
+  if (row.awaitsSync === true) return "unsynced";
   return isCompared ? null : "comparisonDue";
 };
