@@ -33,16 +33,15 @@ export function nextRow(state: State, row: PartitionRow, intent: Intent): Partit
   }
 
   // 3. Removal of replicas, which needs a leader that stays.
-  if (intent.removal !== undefined) {
-    draft = withoutSpareReplicas(state, draft, { isTargetSynced: intent.removal === "targetSynced" });
-  }
+  const isTargetSynced = intent.removal === "targetSynced";
+  if (intent.removal !== undefined) draft = withoutSpareReplicas(state, draft, { isTargetSynced });
+
+  // 4. Waits: for the object store before the leader serves, and for a sync before a removed copy is deleted.
+  draft = withWaits(state, { before: row, after: draft, isTargetSynced });
 
   draft = withCurrentStandings(row, draft);
   const startsLeaderEpoch = intent.startsLeaderEpoch === true || needsLeaderEpoch({ before: row, after: draft });
   if (!startsLeaderEpoch && isSameRow(draft, row)) return row;
-
-  // 4. Waits: for the object store before the leader serves, and for a sync before a removed copy is deleted.
-  draft = withWaits(state, { before: row, after: draft });
 
   // 5. Epochs.
   return withNextEpochs(draft, { startsLeaderEpoch });

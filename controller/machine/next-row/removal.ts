@@ -1,5 +1,3 @@
-import { replicaShortageOf } from "#contract/removed-copies.ts";
-import { hasRemovedCopies } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { withFittingMinIsr } from "../min-isr.ts";
 import { isTargetInSync } from "../reassignment.ts";
@@ -10,7 +8,7 @@ import { spareReplicasOf } from "../surplus-copies.ts";
 /**
  * The draft without its spare surplus replicas, and with its reassignment completed if the entire target is in sync and
  * includes the leader. A departing leader transfers leadership first, so that no record sent with acks=1 is lost.
- * Removed brokers keep their copies while `awaitsSync` is set, and then until `keepReasonOf` permits the deletion.
+ * Removed brokers keep their copies until `keepReasonOf` permits the deletion.
  */
 export function withoutSpareReplicas(
   state: State,
@@ -21,13 +19,7 @@ export function withoutSpareReplicas(
   // Without a sync, a power loss on the target could lose records of any age.
   const mayRemove = isTargetSynced || row.removing.length === 0;
   const isDone = mayRemove && isTargetInSync(row) && !row.removing.includes(row.leader);
-  const next = isDone ? withFittingMinIsr(state, { ...withoutReplicas(row, row.removing), adding: [] }) : row;
-  const hasRemovedNow = next.replicas.length < draft.replicas.length;
-  const isShort = hasRemovedCopies(next) && replicaShortageOf(next) !== null;
-  // Records are committed up to the moment of a removal, and no sync precedes a cancellation.
-  const needsSync = hasRemovedNow || isShort || (next.awaitsSync === true && !isTargetSynced);
-  if (needsSync) return { ...next, awaitsSync: true };
-  return next.awaitsSync === undefined ? next : { ...next, awaitsSync: undefined };
+  return isDone ? withFittingMinIsr(state, { ...withoutReplicas(row, row.removing), adding: [] }) : row;
 }
 
 /** Whether a review of the row would remove a replica or complete its reassignment. */

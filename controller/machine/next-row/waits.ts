@@ -1,5 +1,5 @@
 import { intactHolders, replicaShortageOf } from "#contract/removed-copies.ts";
-import { hasRemovedCopies, isEligible } from "#contract/replica-standing.ts";
+import { hasRemovedCopies, isEligible, isRemoved, removedBrokersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { hasLeader, type State } from "../state.ts";
 import { hasObjectStore, usesStore } from "../tiering/store-location.ts";
@@ -7,14 +7,17 @@ import { hasObjectStore, usesStore } from "../tiering/store-location.ts";
 interface RowStep {
   readonly before: PartitionRow;
   readonly after: PartitionRow;
+  /** The leader has reported that the replicas of `before` have synced their logs. */
+  readonly isTargetSynced: boolean;
 }
 
-/** Starts the waits that a change makes necessary, whatever has caused the change. */
+/** The draft with the waits that a change makes necessary, whatever its cause. No other rule writes `awaitsSync`. */
 export function withWaits(state: State, step: RowStep): PartitionRow {
-  let row = step.after;
-  if (needsStoreCheck(state, step)) row = { ...row, awaitsStore: true };
-  if (needsNewSync(step)) row = { ...row, awaitsSync: true };
-  return row;
+  const row: PartitionRow = needsStoreCheck(state, step) ? { ...step.after, awaitsStore: true } : step.after;
+  if (needsSync(step)) return { ...row, awaitsSync: true };
+  if (row.awaitsSync === undefined) return row;
+  const { awaitsSync: _, ...rest } = row;
+  return rest;
 }
 
 /**
@@ -29,12 +32,15 @@ function needsStoreCheck(state: State, { before, after }: RowStep): boolean {
   return isFromOutside && usesStore(state.topics.get(after.topicId)) && hasObjectStore(state);
 }
 
-/**
- * Removed brokers keep their copies again if the partition is short of replicas, or has an intact in-sync replica that
- * the last sync did not cover.
- */
-function needsNewSync({ before, after }: RowStep): boolean {
-  if (!hasRemovedCopies(after) || after.awaitsSync === true) return false;
+/** Whether removed brokers must keep their copies until the leader reports a sync of the next row's replicas. */
+function needsSync({ before, after, isTargetSynced }: RowStep): boolean {
+  if (!hasRemovedCopies(after)) return false;
+  if (before.awaitsSync === true && !isTargetSynced) return true;
+  // Records are committed up to the moment of a removal, and no sync precedes a cancellation.
+  if (removedBrokersOf(after).some((broker) => !isRemoved(before, broker))) return true;
+  // A sync of fewer than min ISR replicas is not enough.
+  if (replicaShortageOf(after) !== null) return true;
+  // The last sync did not cover a replica that has joined the ISR since, or was repaired or compared.
   const synced = intactHolders(before);
-  return replicaShortageOf(after) !== null || intactHolders(after).some((broker) => !synced.includes(broker));
+  return intactHolders(after).some((broker) => !synced.includes(broker));
 }

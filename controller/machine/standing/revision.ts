@@ -53,9 +53,9 @@ function withCurrentComparison(row: PartitionRow): PartitionRow {
 
 /** Omits the empty optional fields, so that the rows of healthy partitions share one shape. */
 function tidied(row: PartitionRow): PartitionRow {
-  const mayWait = "awaitsStore" in row || "awaitsRestore" in row || "awaitsSync" in row;
+  const mayWait = "awaitsStore" in row || "awaitsRestore" in row;
   if (!("damaged" in row || "lossyEpoch" in row || "incomplete" in row || mayWait)) return row;
-  const { damaged: _, lossyEpoch, incomplete: listed, awaitsStore, awaitsRestore, awaitsSync, ...rest } = row;
+  const { damaged: _, lossyEpoch, incomplete: listed, awaitsStore, awaitsRestore, ...rest } = row;
   const damaged = damageOfReplicas(row);
   // An offline row keeps every entry, so that a recovered row stays recognizable when a disk is replaced.
   const incomplete = (row.leader === NO_BROKER ? row.replicas : row.lost).filter((broker) => listed?.includes(broker));
@@ -66,7 +66,6 @@ function tidied(row: PartitionRow): PartitionRow {
     ...(incomplete.length === 0 ? {} : { incomplete }),
     ...(awaitsStore === undefined ? {} : { awaitsStore }),
     ...(awaitsRestore === undefined ? {} : { awaitsRestore }),
-    ...(awaitsSync === undefined || row.removed.length === 0 ? {} : { awaitsSync }),
   };
 }
 
