@@ -11,7 +11,7 @@ import { removedBrokersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ThrottleStatus } from "#contract/throttles.ts";
 import { waitsOf } from "./machine/offline-partitions.ts";
-import { allPartitions, brokerRowOf, hasLeader, replacementOf, type State } from "./machine/state.ts";
+import { allPartitions, brokerRowOf, hasLeader, type State } from "./machine/state.ts";
 import { tieringStatusOf } from "./machine/tiering/tiering-status.ts";
 import type { MirrorReports } from "./mirror-reports.ts";
 import type { StallMonitor } from "./moves/stall-monitor.ts";
@@ -48,7 +48,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     storageId: record.storageId,
     sessionAgeMs: at.silenceMs(record.id),
     isDraining: record.isDraining,
-    ...(replacementOf(record) && { replacement: record.replacement! }),
+    ...(record.replacement && { replacement: record.replacement }),
     ...(record.setAside === undefined ? {} : { setAside: record.setAside }),
     ...(at.lacksOauthKeys(record.id) ? { lacksOauthKeys: true as const } : {}),
     ...mirrorLagField(at.mirrorLag?.(record.id)),

@@ -33,6 +33,10 @@ export const compactRow = (row: PartitionRow): PartitionRow => ({
   ...(row.incomplete && { incomplete: sharedWithReplicas(row.incomplete, row) }),
 });
 
+/** A row that was stored as plain JSON. The oldest ones have no `removed`. */
+export const decodedRow = (row: PartitionRow): PartitionRow =>
+  compactRow({ ...row, removed: row.removed ?? NO_BROKERS });
+
 /** `unusual`: the other fields where they differ from those of a healthy row, and fields of later versions. */
 type PackedRow = readonly [
   partition: PartitionIndex,

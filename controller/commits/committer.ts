@@ -4,6 +4,7 @@ import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { Logger } from "#base/logging.ts";
 import { isNewer, isSameVersion, type MetadataVersion } from "#contract/rows.ts";
 import type { Change } from "../machine/changes.ts";
+import { normalizedState } from "../machine/old-rows.ts";
 import type { Loaded, MetadataStore, StoreWrite, Written } from "../store/metadata-store.ts";
 
 const BACKOFF = { minMs: 10, maxMs: 500 };
@@ -54,9 +55,15 @@ export class Committer {
     this.#isStopped = true;
   }
 
-  /** Reads the store, however long that takes; null once stopped. @throws TidemarkError STORE_CORRUPT */
+  /**
+   * Reads the store, however long that takes, and normalizes its rows; null once stopped.
+   * @throws TidemarkError STORE_CORRUPT
+   */
   load(): Promise<Loaded | null> {
-    return this.#untilReached(() => this.#store.load());
+    return this.#untilReached(async () => {
+      const loaded = await this.#store.load();
+      return { ...loaded, state: normalizedState(loaded.state) };
+    });
   }
 
   /** Whether another controller has taken over; false also when the store cannot be reached. */

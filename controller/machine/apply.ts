@@ -11,8 +11,7 @@ import type { Change } from "./changes.ts";
 import type { History } from "./history.ts";
 import { HoldingsDraft } from "./holdings.ts";
 import { LayeredMap } from "./layered-map.ts";
-import { wholeRow } from "./standing/revision.ts";
-import { type BrokerRecord, brokerRowOf, collisionKey, type State, wholeRecord } from "./state.ts";
+import { type BrokerRecord, brokerRowOf, collisionKey, type State } from "./state.ts";
 
 /** A changeable copy of the state. It shares with the state what it does not change. */
 export interface Draft extends State {
@@ -74,14 +73,14 @@ function applyOne(draft: Draft, change: Change): void {
       draft.history = change.history;
       return;
     case "broker":
-      draft.brokers.set(change.broker.id, wholeRecord(change.broker));
+      draft.brokers.set(change.broker.id, change.broker);
       return;
     case "brokerRemoved":
       draft.brokers.delete(change.id);
       draft.brokerConfigs.delete(String(change.id));
       return;
     case "partition":
-      return applyPartition(draft, wholeRow(change.row));
+      return applyPartition(draft, change.row);
     case "topic":
       draft.topics.set(change.row.topicId, change.row);
       draft.topicIds.set(change.row.name, change.row.topicId);

@@ -6,14 +6,10 @@ import type { PartitionRow } from "#contract/rows.ts";
 
 /* Updates the damaged and failed replicas in a partition's row. */
 
-/** An older controller keeps the entries of brokers that it removes from the assignment. */
-export const listsFormerReplicas = ({ damaged, replicas }: PartitionRow): boolean =>
-  damaged?.some(({ broker }) => !replicas.includes(broker)) === true;
-
 /** `row.damaged` without the brokers that are not replicas. */
 export function damageOfReplicas(row: PartitionRow): PartitionRow["damaged"] {
-  if (!listsFormerReplicas(row)) return row.damaged;
   const entries = row.damaged?.filter(({ broker }) => row.replicas.includes(broker));
+  if (entries?.length === row.damaged?.length) return row.damaged;
   return entries?.length === 0 ? undefined : entries;
 }
 

@@ -3,7 +3,7 @@ import type { MoveCause } from "#contract/balancing.ts";
 import type { PartitionName } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { targetOf } from "./reassignment.ts";
-import { isAvailable, replacementOf, type State } from "./state.ts";
+import { isAvailable, type State } from "./state.ts";
 
 /** An automatic move. It was planned outside the decision queue, so the state may have changed since. */
 export interface PlannedMove {
@@ -37,7 +37,7 @@ export const isDraining = (state: State, broker: BrokerId): boolean => state.bro
 
 /** Whether the broker drains for a volume replacement. */
 export const isReplacing = (state: State, broker: BrokerId): boolean =>
-  replacementOf(state.brokers.get(broker)) !== undefined;
+  state.brokers.get(broker)?.replacement !== undefined;
 
 export const canReceive = (state: State, broker: BrokerId): boolean =>
   isAvailable(state, broker) && !isDraining(state, broker);

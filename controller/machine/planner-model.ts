@@ -11,7 +11,7 @@ import type {
 } from "#planner/model.ts";
 import { type Growth, replicasMaxOf } from "./partition-memory.ts";
 import { isReassigning, targetOf } from "./reassignment.ts";
-import { type BrokerRecord, hasLeader, replacementOf, type State } from "./state.ts";
+import { type BrokerRecord, hasLeader, type State } from "./state.ts";
 
 const STEP_PARTITIONS = 256;
 
@@ -78,7 +78,7 @@ function plannerBroker(state: State, record: BrokerRecord, growth?: Growth): Pla
     rack,
     node,
     state: isDraining ? "draining" : isAvailableBroker(record) ? "available" : "unavailable",
-    nodesMin: replacementOf(record)?.nodesMin,
+    nodesMin: record.replacement?.nodesMin,
     replicasMax: replicasMaxOf(state, record, growth),
     isDiskShort: diskShortage !== undefined,
   };

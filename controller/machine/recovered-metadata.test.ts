@@ -1,8 +1,10 @@
 import { expect, test } from "@jest/globals";
-import { brokerId, controllerEpoch, type TopicId } from "#base/ids.ts";
+import { brokerId, controllerEpoch, partitionEpoch, type TopicId } from "#base/ids.ts";
 import { isDeclaredLost } from "#contract/replica-standing.ts";
 import type { MetadataRows, PartitionRow } from "#contract/rows.ts";
 import { apply } from "./apply.ts";
+import { normalizedRow } from "./old-rows.ts";
+import { originalOf } from "./reassignment.ts";
 import { recoveredChanges } from "./recovered-metadata.ts";
 import { EMPTY_STORED_STATE, FIRST_VERSION, type State, stateOf } from "./state.ts";
 import { ids, rowWith } from "./testing/rows.ts";
@@ -60,4 +62,23 @@ test("a copy that was declared lost counts again, because the declaration may ha
   const changes = recoveredChanges(stored, { kept: { ...kept, partitions }, epoch: controllerEpoch(1002) });
   const rows = [...partitions, ...changes.flatMap((change) => (change.kind === "partition" ? [change.row] : []))];
   expect(rows.map((one) => isDeclaredLost(one, brokerId(2)))).toEqual([true, false]);
+});
+
+function recovered(different: Partial<PartitionRow>): PartitionRow {
+  const rows = { ...kept, partitions: [row(1, different)] };
+  const changes = recoveredChanges(stored, { kept: rows, epoch: controllerEpoch(1002) });
+  return changes.find((change) => change.kind === "partition")!.row;
+}
+
+test("a declared loss cannot apply again after the next election", () => {
+  expect(recovered({ isr: ids(1), declaredLost: ids(2) })).not.toHaveProperty("declaredLost");
+});
+
+test.each([
+  ["stays surplus, also for the next controller", 0, [1]],
+  ["counts as assigned if a controller that ignores the field has changed the row", 1, [1, 2]],
+])("a surplus replica in a broker's copy %s", (_, changeCount, original) => {
+  const surplusEpoch = partitionEpoch(row(1).partitionEpoch - changeCount);
+  const after = recovered({ removing: ids(2), surplus: ids(2), surplusEpoch });
+  expect([originalOf(after), originalOf(normalizedRow(after))]).toEqual([original, original]);
 });

@@ -9,6 +9,7 @@ import type { SecurityRows } from "#contract/security.ts";
 import type { Change } from "./changes.ts";
 import type { History } from "./history.ts";
 import { withRecoveredEpochs } from "./next-row/epochs.ts";
+import { normalizedRow } from "./old-rows.ts";
 import { withUnknownStandings } from "./standing/transitions.ts";
 import { allPartitions, type BrokerRecord, type State, UNKNOWN_STORAGE } from "./state.ts";
 
@@ -27,7 +28,8 @@ export function recoveredChanges(
   state: State,
   { kept, epoch }: { kept: MetadataRows | null; epoch: ControllerEpoch },
 ): Change[] {
-  const partitions = kept === null ? [...allPartitions(state)].map(({ row }) => row) : kept.partitions;
+  const partitions =
+    kept === null ? [...allPartitions(state)].map(({ row }) => row) : kept.partitions.map(normalizedRow);
   const known = (kept?.brokers ?? []).map((broker) => broker.epoch + 1);
   const changes: Change[] = [
     { kind: "nextBrokerEpoch", value: Math.max(state.nextBrokerEpoch, ...known) + RECOVERY_EPOCHS_AHEAD },
@@ -95,8 +97,9 @@ function recoveredUsers(state: State, kept: SecurityRows | undefined): Change[] 
   return users.length === 0 ? [] : [{ kind: "security", rows: { decoyKey: state.security.decoyKey, users, acls: [] } }];
 }
 
+/** The unknown standings end most fields of the row, which must not apply again after the next election. */
 const recoveredRow = (row: PartitionRow): PartitionRow =>
-  withRecoveredEpochs({ ...withUnknownStandings(row), synced: false });
+  normalizedRow(withRecoveredEpochs({ ...withUnknownStandings(row), synced: false }));
 
 /** Removes what the store has and the newest metadata lacks. No broker is told, so no data is deleted. */
 function forgotten(state: State, kept: MetadataRows): Change[] {

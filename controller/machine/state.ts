@@ -42,7 +42,6 @@ import { isAvailableBroker } from "#contract/demoted-replicas.ts";
 import type { ReplacementDrain } from "#contract/drain.ts";
 import type { History } from "./history.ts";
 import { type Holdings, HoldingsDraft } from "./holdings.ts";
-import { wholeRow, withoutStaleSurplus } from "./standing/revision.ts";
 
 /** Of a broker whose entry was rebuilt from what other brokers knew of it. */
 export const UNKNOWN_STORAGE = "" as StorageId;
@@ -55,7 +54,7 @@ export interface BrokerRecord extends BrokerRow {
   readonly mountId: string;
   /** Gets no new replicas, and what it has is moved to others. */
   readonly isDraining: boolean;
-  /** Read it with `replacementOf`. */
+  /** Absent: the broker is not draining, or not for a volume replacement. */
   readonly replacement?: ReplacementDrain;
   /** Absent: the broker has no set-aside records. */
   readonly setAside?: SetAsideSummary;
@@ -158,10 +157,9 @@ export const FIRST_VERSION: MetadataVersion = { controllerEpoch: controllerEpoch
 export const collisionKey = (name: string): string => name.replaceAll(".", "_");
 
 export function stateOf(stored: StoredState, version: MetadataVersion, staticConfig: ConfigMap): State {
-  const allRows = stored.partitions.map((row) => withoutStaleSurplus(wholeRow(row)));
   const holdings = new HoldingsDraft();
-  for (const row of allRows) holdings.count(row, 1);
-  const partitions = Map.groupBy(allRows, ({ topicId }) => topicId);
+  for (const row of stored.partitions) holdings.count(row, 1);
+  const partitions = Map.groupBy(stored.partitions, ({ topicId }) => topicId);
   for (const rows of partitions.values()) rows.sort((a, b) => a.partition - b.partition);
   return {
     clusterId: stored.clusterId,
@@ -171,7 +169,7 @@ export function stateOf(stored: StoredState, version: MetadataVersion, staticCon
     version,
     nextBrokerEpoch: stored.nextBrokerEpoch,
     nextProducerId: stored.nextProducerId,
-    brokers: new Map(stored.brokers.map((broker) => [broker.id, wholeRecord(broker)])),
+    brokers: new Map(stored.brokers.map((broker) => [broker.id, broker])),
     topics: new Map(stored.topics.map((topic) => [topic.topicId, topic])),
     topicIds: new Map(stored.topics.map((topic) => [topic.name, topic.topicId])),
     takenNames: new Map(stored.topics.map(({ name }) => [collisionKey(name), name])),
@@ -188,11 +186,6 @@ export function stateOf(stored: StoredState, version: MetadataVersion, staticCon
     restore: stored.restore ?? null,
   };
 }
-
-export const wholeRecord = (record: Omit<BrokerRecord, "isDraining"> & Partial<BrokerRecord>): BrokerRecord => ({
-  ...record,
-  isDraining: record.isDraining ?? false,
-});
 
 export function storedOf(state: State): StoredState {
   return {
@@ -331,7 +324,3 @@ export function partitionByName(state: State, name: { topic: string; partition: 
   if (topic === null || name.partition < 0) return null;
   return partitionOf(state, { topicId: topic.topicId, partition: partitionIndex(name.partition) });
 }
-
-/** A controller of version 0.4.0 keeps the field when it ends the drain. */
-export const replacementOf = (record: BrokerRecord | undefined): ReplacementDrain | undefined =>
-  record?.isDraining === true ? record.replacement : undefined;

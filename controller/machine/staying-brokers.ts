@@ -1,5 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
-import { replacementOf, type State } from "./state.ts";
+import { type State } from "./state.ts";
 
 /** The number of brokers that are not draining. */
 export const stayingCount = ({ brokers }: State): number =>
@@ -10,7 +10,7 @@ export function drainConflict(state: State, replicationFactor: number): string |
   const staying = stayingCount(state);
   if (replicationFactor <= staying || staying === state.brokers.size) return null;
   const draining = [...state.brokers.values()].filter(({ isDraining }) => isDraining).map(({ id }) => id);
-  const isReplacing = draining.some((id) => replacementOf(state.brokers.get(id)) !== undefined);
+  const isReplacing = draining.some((id) => state.brokers.get(id)?.replacement !== undefined);
   const next = isReplacing ? "wait for the volume replacement" : "cancel the scale-down";
   return (
     `Replication factor ${replicationFactor} exceeds the ${staying} broker(s) that remain after broker ` +
@@ -25,6 +25,6 @@ export function drainConflict(state: State, replicationFactor: number): string |
 export function unassignableBroker({ brokers }: State, ids: readonly BrokerId[]): string | null {
   const unknown = ids.find((id) => !brokers.has(id));
   if (unknown !== undefined) return `broker ${unknown}, which is not registered`;
-  const replaced = ids.find((id) => replacementOf(brokers.get(id)) !== undefined);
+  const replaced = ids.find((id) => brokers.get(id)?.replacement !== undefined);
   return replaced === undefined ? null : `broker ${replaced}, which is being drained for a volume replacement`;
 }

@@ -1,8 +1,6 @@
 import { expect, test } from "@jest/globals";
-import { partitionEpoch } from "#base/ids.ts";
 import { partitionGuard } from "./healing-guards.ts";
-import { originalOf } from "./reassignment.ts";
-import { partitionOf, stateOf, storedOf } from "./state.ts";
+import { storedOf } from "./state.ts";
 import { Scenario } from "./testing/scenario.ts";
 
 /** A cancellation waits for broker 2, so broker 3 is a surplus replica. */
@@ -16,14 +14,4 @@ function cancelled() {
 test("a waiting cancellation does not block healing", () => {
   const { state, row } = cancelled();
   expect([row.removing, partitionGuard(state, row)]).toEqual([[3], null]);
-});
-
-test.each([
-  ["stays surplus after a takeover", 0, [1, 2]],
-  ["counts as assigned after an older controller has changed the row", 1, [1, 2, 3]],
-])("a surplus replica %s", (_, changes, original) => {
-  const { state, row } = cancelled();
-  const partitions = [{ ...row, partitionEpoch: partitionEpoch(row.partitionEpoch + changes) }];
-  const loaded = stateOf({ ...storedOf(state), partitions }, state.version, {});
-  expect(originalOf(partitionOf(loaded, row)!)).toEqual(original);
 });

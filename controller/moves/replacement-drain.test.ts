@@ -2,7 +2,6 @@ import { describe, expect, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
 import type { ReplacementDrain } from "#contract/drain.ts";
 import { targetOf } from "../machine/reassignment.ts";
-import { replacementOf } from "../machine/state.ts";
 import { parseAdminRequest } from "../sessions/parse-messages.ts";
 import { TestCluster } from "../testing/cluster.ts";
 
@@ -50,12 +49,6 @@ describe("the drain of a volume replacement", () => {
     const partitions = [{ topic: "u", partition: 0, replicas: [brokerId(1)] }];
     const response = await cluster.admin({ kind: "alterReassignments", partitions, mayChangeReplicationFactor: true });
     expect(JSON.stringify(response)).toContain(why);
-  });
-
-  test("is over once version 0.4.0 has ended it, although that version keeps the field", async () => {
-    const record = (await draining("abcd", { nodesMin: 3 })).metadata.state.brokers.get(brokerId(1))!;
-    expect(replacementOf(record)).toEqual({ nodesMin: 3 });
-    expect(replacementOf({ ...record, isDraining: false })).toBeUndefined();
   });
 
   test("ends with a request without the new field, and its replicas are then due to move back", async () => {

@@ -1,11 +1,9 @@
 import { readRecord } from "#base/checked-record.ts";
 import { NO_BYTES } from "#base/empty.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import { compactRow } from "#contract/packed-partitions.ts";
-import type { PartitionRow } from "#contract/rows.ts";
+import { decodedRow } from "#contract/packed-partitions.ts";
 import type { Disk } from "#ports/disk.ts";
 import { apply } from "../machine/apply.ts";
-import { wholeRow } from "../machine/standing/revision.ts";
 import { EMPTY_STORED_STATE, FIRST_VERSION, type State, type StoredState, stateOf } from "../machine/state.ts";
 import { isKnownFormat } from "../machine/stored-format.ts";
 import type { Commit, Written } from "./metadata-store.ts";
@@ -96,7 +94,7 @@ function readSnapshot(file: Uint8Array | null, content: StoreContent): string | 
   if (snapshot.state === undefined) return "it is not a snapshot";
   const { version, writer, state } = snapshot as StoredSnapshot;
   content.number = read.number;
-  content.state = stateOf({ ...state, partitions: state.partitions.map(held) }, version, {});
+  content.state = stateOf({ ...state, partitions: state.partitions.map(decodedRow) }, version, {});
   content.writer = writer;
   content.snapshotBytes = file.length;
   return null;
@@ -145,11 +143,11 @@ function commitOf(value: unknown): Commit | null {
   return {
     version,
     writer,
-    changes: changes.map((change) => (change.kind === "partition" ? { ...change, row: held(change.row) } : change)),
+    changes: changes.map((change) =>
+      change.kind === "partition" ? { ...change, row: decodedRow(change.row) } : change,
+    ),
   };
 }
-
-const held = (row: PartitionRow): PartitionRow => compactRow(wholeRow(row));
 
 export const corruptStore = ({ file, reason }: StoreDamage): TidemarkError =>
   new TidemarkError("STORE_CORRUPT", `the controller's ${file} cannot be trusted: ${reason}`);

@@ -2,7 +2,6 @@ import { isCoordinatorTopic, isUserTopic, withFixedConfig } from "#contract/inte
 import { hasRemovedCopies, removedBrokersOf } from "#contract/replica-standing.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
-import { listsFormerReplicas } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import { minIsrOf, minIsrSettingOf, withMinIsr } from "../min-isr.ts";
 import { withoutMirror } from "../mirror/mirror-states.ts";
@@ -20,7 +19,6 @@ import { isAlive, type State, topicConfigOf } from "../state.ts";
  * - minIsr follows its setting.
  * - A reassignment that has nothing left to wait for is completed.
  * - `synced` is cleared where the brokers are no longer started with `flush.messages=1`.
- * - `missingEnd` is cleared where it has become obsolete.
  * - Coordinator topics have no retention by age or size, and no owner.
  * - A topic whose check for mirroring may have been interrupted becomes writable again.
  */
@@ -60,11 +58,8 @@ function repairedTopic(topic: TopicRow): TopicRow {
 
 /** True for nearly every row, and much cheaper than finding out that the intent changes nothing. */
 function isSteady(state: State, row: PartitionRow): boolean {
-  if (isReassigning(row) || hasRemovedCopies(row) || listsFormerReplicas(row)) return false;
-  // A controller of version 0.2.0 keeps these fields when it changes the assignment.
-  if (row.moveCause !== undefined || row.substitutes !== undefined) return false;
+  if (isReassigning(row) || hasRemovedCopies(row)) return false;
   if (needsComparison(row)) return true;
-  if (row.missingEnd !== undefined) return false;
   for (const broker of row.isr) if (!isAlive(state, broker)) return false;
   return row.isr.includes(row.leader);
 }

@@ -13,7 +13,8 @@ import { allPartitions, type State } from "../state.ts";
  * Running moves continue when the drain ends.
  */
 export function decideDrainRequested(state: State, event: Extract<Event, { kind: "drainRequested" }>): Decision {
-  const { broker, isDraining, replacement } = event.request;
+  const { broker, isDraining } = event.request;
+  const replacement = isDraining ? event.request.replacement : undefined;
   const record = state.brokers.get(broker);
   const answer = (errorCode: number, errorMessage: string | null): Decision["answer"] => {
     const response: AdminResponse = { kind: "drainBroker", errorCode, errorMessage, ...leftOn(state, broker) };

@@ -25,8 +25,12 @@ export function withNextEpochs(draft: PartitionRow, options: { startsLeaderEpoch
     leaderEpoch: options.startsLeaderEpoch ? nextLeaderEpoch(draft) : draft.leaderEpoch,
     partitionEpoch: partitionEpoch(draft.partitionEpoch + 1),
   });
-  return withoutOutdatedDeletion(hasSurplus(row) ? { ...row, surplusEpoch: row.partitionEpoch } : row);
+  return withoutOutdatedDeletion(withSurplusEpoch(row));
 }
+
+/** A controller that loads the row drops `surplus` unless `surplusEpoch` is the partition epoch. */
+export const withSurplusEpoch = (row: PartitionRow): PartitionRow =>
+  hasSurplus(row) ? { ...row, surplusEpoch: row.partitionEpoch } : row;
 
 /** `missedDeletion` is an instruction to the leader of one epoch. */
 function withoutOutdatedDeletion(row: PartitionRow): PartitionRow {
@@ -42,9 +46,10 @@ export const firstEpochs = (sourceEpochMax?: number): { leaderEpoch: LeaderEpoch
 });
 
 /** Recovered metadata may be outdated, so its leader is void, and its epochs continue beyond any that was used. */
-export const withRecoveredEpochs = (row: PartitionRow): PartitionRow => ({
-  ...row,
-  leader: NO_BROKER,
-  leaderEpoch: leaderEpoch(row.leaderEpoch + RECOVERY_EPOCHS_AHEAD),
-  partitionEpoch: partitionEpoch(row.partitionEpoch + RECOVERY_EPOCHS_AHEAD),
-});
+export const withRecoveredEpochs = (row: PartitionRow): PartitionRow =>
+  withSurplusEpoch({
+    ...row,
+    leader: NO_BROKER,
+    leaderEpoch: leaderEpoch(row.leaderEpoch + RECOVERY_EPOCHS_AHEAD),
+    partitionEpoch: partitionEpoch(row.partitionEpoch + RECOVERY_EPOCHS_AHEAD),
+  });

@@ -2,10 +2,11 @@ import { expect, test } from "@jest/globals";
 import { electionWaitOf } from "#contract/election-wait.ts";
 import { comparedReplicas } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { withCurrentDeclarations } from "./revision.ts";
+import { withCurrentStandings } from "./revision.ts";
 
 const fields = {
   replicas: [0, 1],
+  leader: 0,
   adding: [],
   removing: [],
   isr: [0],
@@ -18,13 +19,12 @@ const fields = {
 test.each([
   ["stays when healing removes the replica", {}, { replicas: [0], removed: [1] }, [1]],
   ["ends with the removal", { replicas: [0], removed: [1] }, { removed: [] }, undefined],
-  ["has ended if an older controller admitted the replica to the ISR", { isr: [0, 1] }, { isr: [0] }, undefined],
 ])("a declaration %s", (_, state, change, declaredLost) => {
   const [before, next] = [
     { ...fields, ...state },
     { ...fields, ...state, ...change },
   ] as unknown as PartitionRow[];
-  expect(withCurrentDeclarations(before!, next!).declaredLost).toEqual(declaredLost);
+  expect(withCurrentStandings(before!, next!).declaredLost).toEqual(declaredLost);
 });
 
 test.each([{ elr: [0] }, { lost: [0] }, { lost: [0], incomplete: [0] }, { lost: [0], missingEnd: 5 }])(

@@ -1,5 +1,4 @@
 import { type BrokerId, NO_BROKER } from "#base/ids.ts";
-import { NO_BROKERS } from "#contract/packed-partitions.ts";
 import { isDeclaredLost, isEligible, isSurplus, isUncompared } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { moveThrottleOf } from "#contract/throttles.ts";
@@ -8,7 +7,7 @@ import { withCurrentLossCheck } from "../log-comparison/current-loss-check.ts";
 
 /** The draft without the standings and optional fields that no longer apply. @param before  the committed row. */
 export function withCurrentStandings(before: PartitionRow, draft: PartitionRow): PartitionRow {
-  const declared = withCurrentDeclarations(before, draft);
+  const declared = withCurrentDeclarations(draft);
   return tidied(withCurrentLossCheck(before, withCurrentMove(withCurrentComparison(declared))));
 }
 
@@ -70,19 +69,14 @@ function tidied(row: PartitionRow): PartitionRow {
 }
 
 /** `next` without the declarations that have ended, so that a later change of the ISR cannot revive one. */
-export function withCurrentDeclarations(before: PartitionRow, next: PartitionRow): PartitionRow {
+function withCurrentDeclarations(next: PartitionRow): PartitionRow {
   if (!("declaredLost" in next)) return next;
   const { declaredLost: listed = [], ...rest } = next;
-  const source = listed === before.declaredLost ? before : next;
-  const declaredLost = listed.filter((broker) => isDeclaredLost(source, broker) && isDeclaredLost(next, broker));
+  const declaredLost = listed.filter((broker) => isDeclaredLost(next, broker));
   return declaredLost.length === 0 ? rest : { ...rest, declaredLost };
 }
 
-/** Adds an empty `removed` to a row that a version without reassignment has stored. */
-export const wholeRow = (row: Omit<PartitionRow, "removed"> & Partial<PartitionRow>): PartitionRow =>
-  row.removed === undefined ? { ...row, removed: NO_BROKERS } : (row as PartitionRow);
-
-/** An older controller may have assigned the partition to a broker that `surplus` still lists. */
+/** A controller before version 0.5.0 may have assigned the partition to a broker that `surplus` still lists. */
 export function withoutStaleSurplus(row: PartitionRow): PartitionRow {
   if (row.surplus === undefined || row.surplusEpoch === row.partitionEpoch) return row;
   const { surplus: _surplus, surplusEpoch: _epoch, ...rest } = row;
