@@ -14,7 +14,7 @@ export const RECORDS_INCARNATION = "records-incarnation";
 const COMPARES_LOGS = "compares-logs";
 
 /** A broker syncs its log before a reassignment removes other replicas (`CopyProgress.syncedEpoch`). */
-export const SYNCS_REASSIGNMENTS = "syncs-reassignments";
+const SYNCS_REASSIGNMENTS = "syncs-reassignments";
 
 /** A leader applies the throttle of a reassignment (`PartitionRow.moveThrottle`). */
 export const THROTTLES_MOVES = "throttles-moves";
