@@ -1,6 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
-import { TRANSACTIONS } from "#contract/abilities.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import { OFFSETS_TOPIC, SHARES_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -24,8 +23,7 @@ class SizedCluster extends TestCluster {
   async scaleTo(brokers: number): Promise<void> {
     const own = this.#own;
     this.controller.configure(controllerConfigOf({ ...sizeDefaults(own, brokers), ...own }, { own }));
-    for (let id = this.brokers.length + 1; id <= brokers; id++)
-      await this.join(new FakeBroker(id, { abilities: [TRANSACTIONS] }));
+    for (let id = this.brokers.length + 1; id <= brokers; id++) await this.join(new FakeBroker(id));
     await this.catchUp();
   }
 
@@ -155,12 +153,12 @@ describe("internal topics", () => {
     const cluster = await SizedCluster.of(2);
     await cluster.create(TRANSACTIONS_TOPIC);
     cluster.controller.configure(sizeDefaults({}, 3));
-    await cluster.join(new FakeBroker(3, { abilities: [TRANSACTIONS] }));
+    await cluster.join(new FakeBroker(3));
     await cluster.replaceConfig(TRANSACTIONS_TOPIC, { [MIN_ISR_KEY]: "1" });
     await cluster.catchUp();
     expect(cluster.shapeOf(TRANSACTIONS_TOPIC)).toEqual(["3/1"]);
     cluster.controller.configure({ ...sizeDefaults({}, 4), "transaction.state.log.replication.factor": "4" });
-    await cluster.join(new FakeBroker(4, { abilities: [TRANSACTIONS] }));
+    await cluster.join(new FakeBroker(4));
     await cluster.catchUp();
     expect(cluster.shapeOf(TRANSACTIONS_TOPIC)).toEqual(["4/1"]);
   });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { type Incarnation, leaderEpoch, NO_EPOCH, offset, type TopicId, topicId } from "#base/ids.ts";
+import { leaderEpoch, NO_EPOCH, offset, type TopicId, topicId } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
-import { ABILITIES, MIRRORING } from "#contract/abilities.ts";
+import { ABILITIES } from "#contract/abilities.ts";
 import type { AclRow } from "#contract/acls.ts";
 import type { ConfigChange } from "#contract/admin-calls.ts";
 import type { MirrorOutcome, MirrorRequest, SourceTopic, Tenancy } from "#contract/mirror.ts";
@@ -11,7 +11,6 @@ import { snapshotRows, topicByName } from "./machine/state.ts";
 import { FakeBroker, TestCluster } from "./testing/cluster.ts";
 
 const { INVALID_CONFIG, INVALID_REQUEST, LEADER_NOT_AVAILABLE, POLICY_VIOLATION, TOPIC_ALREADY_EXISTS } = kafkaErrors;
-const OLD = ABILITIES.filter((ability) => ability !== MIRRORING);
 const SOURCE: SourceTopic = {
   name: "orders",
   sourceClusterId: "old",
@@ -245,25 +244,6 @@ describe("a mirrored topic", () => {
     expect(await cluster.mirror()).toBe(POLICY_VIOLATION);
     expect(snapshotRows(cluster.metadata.state).promotions).toMatchObject([{ name: "orders", timeMs: 5 }]);
     expect(await cluster.mirror({ sourceTopicId: "b".repeat(32) as TopicId })).toBe(0);
-  });
-});
-
-describe("older versions", () => {
-  test("no topic is mirrored while a broker lacks the ability", async () => {
-    const cluster = await started();
-    await cluster.join(new FakeBroker(3, { abilities: OLD }));
-    expect(await cluster.mirror()).toBe(kafkaErrors.UNSUPPORTED_VERSION);
-  });
-
-  test("older brokers are kept out only while a topic is mirrored", async () => {
-    const cluster = await started();
-    const joins = async (): Promise<boolean> =>
-      (await cluster.join(new FakeBroker(3, { abilities: OLD, incarnation: "3b" as Incarnation }))).isRegistered;
-    await cluster.mirror();
-    expect(await joins()).toBe(false);
-    await cluster.advance("closing");
-    await cluster.promote();
-    expect(await joins()).toBe(true);
   });
 });
 

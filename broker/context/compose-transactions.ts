@@ -1,6 +1,5 @@
 import { AttemptSeries } from "#base/attempt-series.ts";
 import { NO_TOPIC_ID } from "#base/ids.ts";
-import { can, SYNCED_TRANSACTIONS } from "#contract/abilities.ts";
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { whenCommitted } from "../coordination/coordinator-replica.ts";
@@ -43,7 +42,6 @@ export function composeTransactions(
       return topic !== undefined && config.ofTopic(topic).flushMessages === 1;
     },
     isSyncedPartition: (at) => rowOf(at)?.synced === true,
-    isAble: (broker) => can(image.broker(broker) ?? {}, SYNCED_TRANSACTIONS),
     unstablePartitions: () => unstablePartitions(parts),
     // Transaction version 0 allows a marker with the epoch of the transaction's own batches.
     appendMarker: ({ topic, partition, replica }, end, done) => {

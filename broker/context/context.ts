@@ -177,25 +177,9 @@ export class BrokerContext {
     return this.#clusterId();
   }
 
-  /**
-   * Whether clients may have transactions: only while every broker of the cluster serves them. Until then transactional
-   * ids have no coordinator.
-   */
-  get servesTransactions(): boolean {
-    return this.image.hasTransactions;
-  }
-
-  /**
-   * Whether clients may have consumer groups of KIP-848: only while every broker of the cluster serves them, and if the
-   * cluster's settings allow them.
-   */
+  /** Whether the cluster's settings allow consumer groups of KIP-848. */
   get servesConsumerGroups(): boolean {
-    return this.image.hasConsumerGroups && this.config().groupCoordinatorRebalanceProtocols.includes("consumer");
-  }
-
-  /** Whether clients may have share groups: only while every broker of the cluster serves them. */
-  get servesShareGroups(): boolean {
-    return this.image.hasShareGroups;
+    return this.config().groupCoordinatorRebalanceProtocols.includes("consumer");
   }
 
   /** Applies `offsets.retention.minutes`, unless retention is paused after a restore. */

@@ -1,7 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
 import { getOrCreate } from "#base/maps.ts";
-import { canAll, CONSUMER_GROUPS, DEAD_LETTERS, SHARE_GROUPS, TRANSACTIONS } from "#contract/abilities.ts";
 import type { BackupRow } from "#contract/backup.ts";
 import { type GroupConfigs, NO_GROUP_CONFIGS, withGroupConfigRows } from "#contract/group-settings.ts";
 import { NO_PROMOTIONS, type Promotions, withPromotionRows } from "#contract/mirror.ts";
@@ -60,10 +59,6 @@ export class MetadataImage {
   readonly #brokerConfigs = new Map<string, Readonly<Record<string, string>>>();
   #security: Security | null = null;
   #diskShortages: ReadonlyMap<BrokerId, DiskShortage> = new Map();
-  #hasTransactions = false;
-  #hasConsumerGroups = false;
-  #hasShareGroups = false;
-  #hasDeadLetters = false;
   /** Null before a controller has told any. */
   #quotas: Quotas | null = null;
   /** Null before a controller has told any. */
@@ -168,26 +163,6 @@ export class MetadataImage {
   /** Brokers whose disks are nearly full. */
   get diskShortages(): ReadonlyMap<BrokerId, DiskShortage> {
     return this.#diskShortages;
-  }
-
-  /** Every broker of the cluster serves transactions. */
-  get hasTransactions(): boolean {
-    return this.#hasTransactions;
-  }
-
-  /** Every broker of the cluster serves consumer groups of KIP-848. */
-  get hasConsumerGroups(): boolean {
-    return this.#hasConsumerGroups;
-  }
-
-  /** Every broker of the cluster serves share groups. */
-  get hasShareGroups(): boolean {
-    return this.#hasShareGroups;
-  }
-
-  /** Every broker of the cluster writes the dead letters of share groups. */
-  get hasDeadLetters(): boolean {
-    return this.#hasDeadLetters;
   }
 
   /** How much clients may do. The same map as long as no quota has changed. */
@@ -319,10 +294,6 @@ export class MetadataImage {
       this.#diskShortages = new Map(
         rowsNow.flatMap(({ id, diskShortage: one }) => (one === undefined ? [] : [[id, one]])),
       );
-      this.#hasTransactions = canAll(rowsNow, TRANSACTIONS);
-      this.#hasConsumerGroups = canAll(rowsNow, CONSUMER_GROUPS);
-      this.#hasShareGroups = canAll(rowsNow, SHARE_GROUPS);
-      this.#hasDeadLetters = canAll(rowsNow, DEAD_LETTERS);
     }
     const topics = rows.topics.filter((row) => this.#applyTopic(row));
     const partitions = rows.partitions.filter((row) => this.#applyPartition(row));

@@ -1,12 +1,11 @@
 import { expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { SCHEMA_REGISTRY } from "#contract/abilities.ts";
 import { fixedConfigOf, SCHEMAS_TOPIC } from "#contract/internal-topics.ts";
 import type { RegistryRequest, RegistryResponse } from "#contract/registry.ts";
 import { forwardSchemaRequest } from "#protocol/apis/32041-forward-schema-request.ts";
 import type { AskBroker } from "#protocol/question.ts";
 import { inlineSchemaWorker } from "#schemas/jobs.ts";
-import { brokerRow, TestBroker } from "../testing/test-broker.ts";
+import { TestBroker } from "../testing/test-broker.ts";
 import { RegistryService } from "./registry-service.ts";
 import { avro } from "./testing/registry-scene.ts";
 
@@ -14,19 +13,14 @@ const TOPIC = { name: SCHEMAS_TOPIC, id: 1, config: fixedConfigOf(SCHEMAS_TOPIC)
 
 let chargedMs = 0;
 
-function start(groups?: string[]) {
+function start() {
   chargedMs = 0;
   const broker = new TestBroker();
-  broker.apply({ brokers: [1, 2, 3].map((id) => brokerRow(id, { abilities: [SCHEMA_REGISTRY] })) });
   const parts = { broker: broker.context, worker: inlineSchemaWorker, memory: broker.memory.pools.schemas };
   const service = new RegistryService({ ...parts, onBug: (error) => broker.bugs.push(error) });
   const ask = async (request: RegistryRequest): Promise<RegistryResponse> => {
     service.onRows();
-    const response = service.ask(
-      request,
-      { principal: "User:alice", groups, host: "10.0.0.1" },
-      (ms) => (chargedMs += ms),
-    );
+    const response = service.ask(request, { principal: "User:alice", host: "10.0.0.1" }, (ms) => (chargedMs += ms));
     await broker.clock.advance(10_000);
     return response;
   };
@@ -34,19 +28,6 @@ function start(groups?: string[]) {
 }
 
 const unavailable = (text: string): object => ({ ok: false, status: 503, message: expect.stringContaining(text) });
-
-test("the topic is not created while a broker runs an older version", async () => {
-  const { broker, ask } = start();
-  broker.apply({ brokers: [brokerRow(3, { abilities: [] })] });
-  expect(await ask({ operation: "listSubjects" })).toMatchObject(unavailable("broker 3 runs an older version"));
-  expect(broker.asked).toEqual([]);
-});
-
-test("a caller with groups is not forwarded to a leader that would ignore them", async () => {
-  const { broker, ask } = start(["Group:interns"]);
-  broker.addTopic({ ...TOPIC, leader: 2 });
-  expect(await ask({ operation: "listSubjects" })).toMatchObject(unavailable("does not support group principals"));
-});
 
 test("an application's topic with the registry's name is reported, and neither loaded nor written", async () => {
   const { broker, ask } = start();
@@ -115,7 +96,6 @@ test.each<RegistryRequest>([
   const deliver = async (message: Uint8Array): Promise<unknown> =>
     JSON.parse(Buffer.from(await committed(leader.service.respond(message))).toString());
   expect(await deliver(attempts[1]!)).toMatchObject({ ok: true });
-  // As version 0.6.0 forwards them, without a stamp.
   const caller = { principal: "User:alice", host: "10.0.0.1" };
   for (const later of [
     { operation: "deleteSubject", subject: "a" },

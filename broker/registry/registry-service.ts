@@ -1,7 +1,6 @@
 import type { AttemptStamp } from "#base/attempt-fence.ts";
 import { sleep } from "#base/clock.ts";
 import { NO_EPOCH } from "#base/ids.ts";
-import { can, GROUP_PRINCIPALS, SCHEMA_REGISTRY } from "#contract/abilities.ts";
 import { isUserTopic, SCHEMAS_TOPIC } from "#contract/internal-topics.ts";
 import { lossResultOf } from "#contract/loss-check.ts";
 import {
@@ -52,7 +51,7 @@ export interface RegistryParts {
 interface Forwarded {
   readonly request: RegistryRequest;
   readonly caller: RegistryCaller;
-  /** Absent for a read, and from brokers of version 0.6.0 or older. */
+  /** Absent for a read. */
   readonly stamp?: AttemptStamp | undefined;
 }
 
@@ -124,14 +123,6 @@ export class RegistryService implements HostedRegistry {
     const leader = leaderOf(broker, topic.topicId, 0);
     if (leader === null || leader === "gone") return unavailable(`${SCHEMAS_TOPIC} has no leader; retry`, "unchanged");
     if (leader === broker.brokerId) return this.#respondHere(forwarded);
-    const isOff = (): LeaderResponse =>
-      unavailable(`it is not enabled on broker ${leader}, which leads ${SCHEMAS_TOPIC}; enable it there`, "unchanged");
-    const leaderRow = broker.image.broker(leader) ?? {};
-    if (!can(leaderRow, SCHEMA_REGISTRY)) return isOff();
-    // An older leader would ignore the groups, and so their Deny ACLs.
-    if (forwarded.caller.groups !== undefined && !can(leaderRow, GROUP_PRINCIPALS)) {
-      return unavailable(`its leader, broker ${leader}, does not support group principals; upgrade it`, "unchanged");
-    }
     const body = { message: encode(forwarded) };
     const lane = laneOf(forwarded.request);
     const asking = broker.ask(leader, {
@@ -142,7 +133,11 @@ export class RegistryService implements HostedRegistry {
       lane,
     });
     const asked = await unlessMoved(broker, { topic: topic.topicId, partition: 0, leader }, asking);
-    if (asked.kind === "answered") return asked.body.errorCode === 0 ? decode(asked.body.message) : isOff();
+    if (asked.kind === "answered") {
+      if (asked.body.errorCode === 0) return decode(asked.body.message);
+      const problem = `it is not enabled on broker ${leader}, which leads ${SCHEMAS_TOPIC}; enable it there`;
+      return unavailable(problem, "unchanged");
+    }
     const retry = asked.kind === "unsent" ? "unchanged" : "unknown";
     return unavailable(`its leader, broker ${leader}, does not respond; retry`, retry);
   }
@@ -167,9 +162,6 @@ export class RegistryService implements HostedRegistry {
 
   async #createTopic(): Promise<LeaderResponse> {
     const { image, autoCreator } = this.#broker;
-    // An older broker would let clients write to the topic.
-    const old = image.brokers().find((broker) => !can(broker, SCHEMA_REGISTRY));
-    if (old !== undefined) return unavailable(`broker ${old.id} runs an older version; upgrade it`, "unchanged");
     if (image.brokers().length > 0) await autoCreator.create([SCHEMAS_TOPIC]);
     return unavailable(`${SCHEMAS_TOPIC} cannot be created yet; check that all brokers are running`, "unchanged");
   }

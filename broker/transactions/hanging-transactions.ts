@@ -1,6 +1,6 @@
 import type { AttemptSeries } from "#base/attempt-series.ts";
 import type { Clock } from "#base/clock.ts";
-import { type BrokerId, higherOffset, NO_EPOCH, type TopicId } from "#base/ids.ts";
+import { higherOffset, NO_EPOCH, type TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { CoordinatorTopic } from "../coordination/led-partitions.ts";
 import type { HostedReplica } from "../replication/hosted-replica.ts";
@@ -24,8 +24,6 @@ export interface HangingPorts {
   readonly outcomeAttempts: AttemptSeries;
   /** `__transaction_state`. */
   readonly topic: CoordinatorTopic;
-  /** The broker has the ability SYNCED_TRANSACTIONS. */
-  isAble(broker: BrokerId): boolean;
   /** The partitions that this broker leads and whose last stable offset is below the high watermark. */
   unstablePartitions(): Iterable<HostedPartition>;
   /** Appends synchronously. Calls `done` with 0 once the marker is committed. */
@@ -120,8 +118,6 @@ export class HangingTransactions {
   async #outcomesOf(transactions: OpenTransaction[]): Promise<number[]> {
     const rows = this.#ports.topic.rows();
     const coordinators = [...new Set(rows.map(({ leader }) => leader))].filter((broker) => broker >= 0);
-    // A coordinator of an older version cannot be asked, and its producers must not wait for the upgrade.
-    if (!coordinators.every((broker) => this.#ports.isAble(broker))) return transactions.map(() => Outcome.pending);
     const stamp = this.#ports.outcomeAttempts.stampFor(NO_EPOCH);
     const body = { transactions: transactions.map((one) => ({ ...one, lastTimestampMs: -1 })), stamp };
     const question = {

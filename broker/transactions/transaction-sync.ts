@@ -1,5 +1,4 @@
 import type { Clock } from "#base/clock.ts";
-import type { BrokerId } from "#base/ids.ts";
 import { syncTxnPartitions } from "#protocol/apis/32020-sync-txn-partitions.ts";
 import type { AskBroker } from "#protocol/question.ts";
 import { byTopic } from "./by-topic.ts";
@@ -15,8 +14,6 @@ export interface SyncPorts {
   isSyncedTopic(topic: string): boolean;
   /** All in-sync replicas have synced every record that they acknowledged (`PartitionRow.synced`). */
   isSyncedPartition(at: TopicPartition): boolean;
-  /** The broker has the ability SYNCED_TRANSACTIONS. */
-  isAble(broker: BrokerId): boolean;
 }
 
 /** `failed`: the commit can be retried. `lossy`: a partition may have lost records of the transaction. */
@@ -40,7 +37,7 @@ export class TransactionSync {
   }
 
   /**
-   * Never rejects. Leaders of an older version are skipped.
+   * Never rejects.
    * @param startedAtMs  by this broker's monotonic clock. Null if another coordinator started the transaction: its
    *   clock may differ, so any lossy election that a leader remembers may have come after the start.
    */
@@ -52,7 +49,7 @@ export class TransactionSync {
     const results = await Promise.all(
       Array.from(byLeader, async ([leader, led]): Promise<SyncResult> => {
         if (leader === "nobody") return "failed";
-        if (leader === "gone" || !ports.isAble(leader)) return "synced";
+        if (leader === "gone") return "synced";
         const asked = await ports.ask(leader, {
           api: syncTxnPartitions,
           version: 0,

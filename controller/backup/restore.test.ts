@@ -1,7 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { controllerEpoch, type Incarnation } from "#base/ids.ts";
-import { MIRRORING } from "#contract/abilities.ts";
 import type { OfferRestore } from "#contract/backup-control.ts";
 import { DEFAULT_BACKUP_SETTINGS } from "#contract/backup.ts";
 import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
@@ -378,12 +377,6 @@ describe("a restore point with mirrored and promoted topics", () => {
     const cluster = await imported(offer);
     expect(cluster.topic()).toMatchObject(mirrored);
     expect(snapshotRows(cluster.state).promotions).toEqual(promotions);
-  });
-
-  test("waits for brokers that support mirroring", async () => {
-    const cluster = await pending({ abilities: WITH_SOURCE.abilities!.filter((ability) => ability !== MIRRORING) });
-    await cluster.admin(offer);
-    expect([statusOf(cluster)?.failure?.reason, cluster.state.topics.size]).toEqual(["BrokerUnsupported", 0]);
   });
 
   test("gives a writable topic when one topic is restored", async () => {

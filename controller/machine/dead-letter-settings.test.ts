@@ -1,7 +1,5 @@
 import { expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { brokerId } from "#base/ids.ts";
-import { ABILITIES, DEAD_LETTERS } from "#contract/abilities.ts";
 import type { ConfigChange, Outcome } from "#contract/admin-calls.ts";
 import { DEAD_LETTER_COPY_KEY as COPY, DEAD_LETTER_TOPIC_KEY as TOPIC } from "#contract/keys/dead-letter-keys.ts";
 import { apply } from "./apply.ts";
@@ -53,14 +51,4 @@ test("the author of dead letters is the client that last named the topic or enab
 
 test("a dead-letter topic's name must not start with two underscores", () => {
   expect(new Machine().alter("a", { [TOPIC]: "__consumer_offsets" }).errorCode).toBe(kafkaErrors.INVALID_CONFIG);
-});
-
-test("while a broker runs an older version, a dead-letter topic can be unset, but not set", () => {
-  const machine = new Machine();
-  machine.alter("a", { [TOPIC]: "dlq.g" });
-  const old = { id: brokerId(2), abilities: ABILITIES.filter((ability) => ability !== DEAD_LETTERS) };
-  machine.state = { ...machine.state, brokers: new Map([[old.id, old as never]]) };
-  expect(machine.alter("a", { [TOPIC]: "dlq.other" }).errorMessage).toMatch(/^Broker 2 runs a version without/);
-  expect(machine.alter("a", { "share.delivery.count.limit": "3" }).errorCode).toBe(0);
-  expect(machine.alter("a", { [TOPIC]: null }).errorCode).toBe(0);
 });

@@ -1,9 +1,7 @@
-import { can, DEAD_LETTERS } from "#contract/abilities.ts";
 import type { ConfigChange } from "#contract/admin-calls.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { ConfigAuthor, GroupConfigRow } from "#contract/group-settings.ts";
 import { DEAD_LETTER_COPY_KEY, DEAD_LETTER_TOPIC_KEY } from "#contract/keys/dead-letter-keys.ts";
-import type { State } from "./state.ts";
 
 interface Alteration {
   readonly changes: readonly ConfigChange[];
@@ -16,15 +14,6 @@ const hasTopic = (config: ConfigMap): boolean => (config[DEAD_LETTER_TOPIC_KEY] 
 const requestsLetters = (config: ConfigMap, { changes }: Alteration): boolean =>
   hasTopic(config) &&
   changes.some(({ key }) => key === DEAD_LETTER_TOPIC_KEY || (key === DEAD_LETTER_COPY_KEY && config[key] === "true"));
-
-/** Why the changes are rejected, or null. An older broker would archive records without dead letters. */
-export function deadLetterObstacle({ brokers }: State, config: ConfigMap, alteration: Alteration): string | null {
-  if (!requestsLetters(config, alteration)) return null;
-  const old = brokers.values().find((broker) => !can(broker, DEAD_LETTERS));
-  if (old === undefined) return null;
-  const remedy = "upgrade the broker, or remove it if it no longer exists";
-  return `Broker ${old.id} runs a version without dead-letter topics: ${remedy}.`;
-}
 
 /**
  * The group's row with its new `config`. The client that requests dead letters becomes their author. Otherwise a tenant

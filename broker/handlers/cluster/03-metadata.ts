@@ -56,7 +56,7 @@ function namesToCreate(request: MetadataRequest, call: Call<unknown>, broker: Br
   const names = new Set<string>();
   for (const { name, topicId } of topics ?? []) {
     if (name === null || topicId !== NO_TOPIC_ID || broker.image.topicByName(name) !== undefined) continue;
-    const isMade = name === OFFSETS_TOPIC || (name === TRANSACTIONS_TOPIC && broker.servesTransactions);
+    const isMade = name === OFFSETS_TOPIC || name === TRANSACTIONS_TOPIC;
     if ((isMade || !isReservedTopic(name)) && call.sees("DESCRIBE", "TOPIC", name)) names.add(name);
   }
   return [...names];

@@ -11,10 +11,9 @@ import { type Call, type Handler, handler, type Versions } from "../handler.ts";
  * cluster and broker it expects, and gets REBOOTSTRAP_REQUIRED from another one (KIP-1242): Kubernetes gives the
  * addresses of deleted pods to new ones.
  *
- * The answer has the features `transaction.version`, `group.version` and `share.version`, each only while every broker
- * of the cluster serves what it stands for. Their APIs are listed all the time: clients keep what a connection was
- * told, and could not use them on one that is older than the feature. Versions below 4 leave out which levels of
- * features are supported, because old clients fail on a feature whose least level is 0.
+ * The response has the features `transaction.version`, `share.version` and, if the cluster's settings allow groups of
+ * KIP-848, `group.version`. Versions below 4 leave out which levels of features are supported, because old clients fail
+ * on a feature whose least level is 0.
  *
  * Left out: other finalized features.
  */
@@ -36,20 +35,18 @@ function errorOf(request: ApiVersionsRequest, version: number, broker: BrokerCon
   return isOtherCluster || isOtherBroker ? kafkaErrors.REBOOTSTRAP_REQUIRED : 0;
 }
 
-/** What Kafka calls a feature, and the levels that this broker has of it, in ascending order. */
+/** What Kafka calls a feature, and this broker's level of it. */
 const FEATURES = [
-  { name: "transaction.version", level: 2, isServed: (broker: BrokerContext) => broker.servesTransactions },
-  { name: "group.version", level: 1, isServed: (broker: BrokerContext) => broker.servesConsumerGroups },
-  { name: "share.version", level: 1, isServed: (broker: BrokerContext) => broker.servesShareGroups },
-  { name: "share.version", level: 2, isServed: (broker: BrokerContext) => broker.image.hasDeadLetters },
+  { name: "transaction.version", level: 2 },
+  { name: "group.version", level: 1 },
+  { name: "share.version", level: 2 },
 ];
 
 function featuresFor(version: number, broker: BrokerContext) {
-  const reached = FEATURES.filter(({ isServed }) => isServed(broker));
-  const served = reached.filter((one) => one === reached.findLast(({ name }) => name === one.name));
+  const served = FEATURES.filter(({ name }) => name !== "group.version" || broker.servesConsumerGroups);
   return {
     // −1 would mean that the features are unknown. Clients take features only with a greater epoch than they have seen.
-    finalizedFeaturesEpoch: reached.length,
+    finalizedFeaturesEpoch: broker.servesConsumerGroups ? 4 : 3,
     finalizedFeatures: served.map(({ name, level }) => ({ name, maxVersionLevel: level, minVersionLevel: level })),
     supportedFeatures:
       version < ZERO_FEATURES_SINCE

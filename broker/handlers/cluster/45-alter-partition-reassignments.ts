@@ -1,6 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
-import { canAll, THROTTLES_MOVES } from "#contract/abilities.ts";
 import type { Outcome } from "#contract/admin-calls.ts";
 import {
   type AlterPartitionReassignmentsRequest,
@@ -18,8 +17,8 @@ import { type Call, handler } from "../handler.ts";
  * replicas shall be on, or null to cancel a reassignment.
  *
  * Behaviour: one result for each partition. Answered when the reassignments have begun; ListPartitionReassignments
- * shows their progress. A second target replaces the first. A throttle is rejected with UNSUPPORTED_VERSION unless the
- * controller and all brokers support it, so a request without partitions tests for that.
+ * shows their progress. A second target replaces the first. The response repeats the throttle, so a request without
+ * partitions tests whether the cluster supports throttles.
  */
 
 interface Asked {
@@ -44,7 +43,7 @@ async function alter(
   const proposal = { kind: "alterReassignments", partitions: sound, mayChangeReplicationFactor, ...throttle } as const;
   const response =
     clusterDenial(call, "ALTER") ??
-    throttleProblem(throttleBytesPerSecond, broker) ??
+    throttleProblem(throttleBytesPerSecond) ??
     (await askController(broker, proposal, timeoutMs));
   const general = response.kind === "failed" ? response : NO_ERROR;
   for (const [index, one] of sound.entries()) {
@@ -63,15 +62,10 @@ async function alter(
   });
 }
 
-function throttleProblem(bytesPerSecond: number, { image }: BrokerContext): ({ kind: "failed" } & Outcome) | null {
-  if (bytesPerSecond === NO_THROTTLE) return null;
-  if (!Number.isSafeInteger(bytesPerSecond) || bytesPerSecond < 1) {
-    const errorMessage = `The throttle must be between 1 and ${Number.MAX_SAFE_INTEGER} bytes per second.`;
-    return { kind: "failed", errorCode: kafkaErrors.INVALID_REQUEST, errorMessage };
-  }
-  if (canAll(image.brokers(), THROTTLES_MOVES)) return null;
-  const errorMessage = "A broker's version does not support throttles of single reassignments; upgrade all brokers.";
-  return { kind: "failed", errorCode: kafkaErrors.UNSUPPORTED_VERSION, errorMessage };
+function throttleProblem(bytesPerSecond: number): ({ kind: "failed" } & Outcome) | null {
+  if (bytesPerSecond === NO_THROTTLE || (Number.isSafeInteger(bytesPerSecond) && bytesPerSecond >= 1)) return null;
+  const errorMessage = `The throttle must be between 1 and ${Number.MAX_SAFE_INTEGER} bytes per second.`;
+  return { kind: "failed", errorCode: kafkaErrors.INVALID_REQUEST, errorMessage };
 }
 
 const answerOf = ({ partition: partitionIndex }: Asked, { errorCode, errorMessage }: Outcome) => ({

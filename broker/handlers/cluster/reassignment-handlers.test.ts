@@ -1,6 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
-import { ABILITIES } from "#contract/abilities.ts";
 import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import { idOf, TestBroker } from "../../testing/test-broker.ts";
 import { describeLogDirs } from "#protocol/apis/35-describe-log-dirs.ts";
@@ -58,14 +57,11 @@ describe("AlterPartitionReassignments", () => {
   });
 
   test.each([
-    { abilities: ABILITIES, throttleBytesPerSecond: 5, errorCode: 0 },
-    { abilities: ABILITIES, throttleBytesPerSecond: 0, errorCode: 42 },
-    { abilities: [], throttleBytesPerSecond: 5, errorCode: 35 },
-  ])("forwards only a valid throttle that all brokers apply: error $errorCode", async (given) => {
-    const { abilities, throttleBytesPerSecond, errorCode } = given;
+    { throttleBytesPerSecond: 5, errorCode: 0 },
+    { throttleBytesPerSecond: 0, errorCode: 42 },
+  ])("forwards only a valid throttle: error $errorCode", async ({ throttleBytesPerSecond, errorCode }) => {
     const broker = new TestBroker();
     broker.admin = alter;
-    broker.apply({ brokers: broker.image.brokers().map((row) => ({ ...row, abilities })) });
     const request = { topics: [], throttleBytesPerSecond };
     const response = await broker.connect().request(alterPartitionReassignments, 1, request);
     expect(response).toMatchObject({ errorCode, throttleBytesPerSecond });

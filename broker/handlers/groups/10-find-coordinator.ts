@@ -22,9 +22,8 @@ import { endpointOf, reachableLeader } from "../shared/leaders.ts";
  * COORDINATOR_NOT_AVAILABLE and retries. A new coordinator first loads its groups: requests for them wait for up to
  * three seconds, then get COORDINATOR_LOAD_IN_PROGRESS.
  *
- * Transaction coordinators are found in the same way, through `__transaction_state`, once the cluster supports
- * transactions (see ApiVersions). From v6, brokers find the share coordinator of a share group and partition through
- * `__share_group_state`.
+ * Transaction coordinators are found in the same way, through `__transaction_state`. From v6, brokers find the share
+ * coordinator of a share group and partition through `__share_group_state`.
  */
 
 type Found = FindCoordinatorResponse["coordinators"][number];
@@ -110,9 +109,8 @@ function problemOfShare(call: Call<unknown>, key: string): Problem | null {
 /** Creates the coordinators' topic if necessary. Null when the topic exists. */
 async function generalProblem(broker: BrokerContext, keyType: number): Promise<Problem | null> {
   if (keyType === GROUP) return problemOfCoordinatorTopic(broker, OFFSETS_TOPIC);
-  if (keyType === TRANSACTION && broker.servesTransactions)
-    return problemOfCoordinatorTopic(broker, TRANSACTIONS_TOPIC);
-  if (keyType === SHARE && broker.servesShareGroups) return problemOfCoordinatorTopic(broker, SHARES_TOPIC);
+  if (keyType === TRANSACTION) return problemOfCoordinatorTopic(broker, TRANSACTIONS_TOPIC);
+  if (keyType === SHARE) return problemOfCoordinatorTopic(broker, SHARES_TOPIC);
   return NOT_COORDINATED;
 }
 

@@ -14,9 +14,9 @@ import { type Call, handler } from "../handler.ts";
 /*
  * ConsumerGroupHeartbeat: 0–1, at the group's coordinator.
  *
- * Behaviour: responds once the heartbeat's changes are committed to `__consumer_offsets`. UNSUPPORTED_VERSION while a
- * broker of the cluster does not support the `consumer` protocol. A member must be authorized to describe every topic
- * that it names; a regular expression matches only such topics. In v0 the broker assigns the id of a new member.
+ * Behaviour: responds once the heartbeat's changes are committed to `__consumer_offsets`. UNSUPPORTED_VERSION if the
+ * cluster's settings do not allow the `consumer` protocol. A member must be authorized to describe every topic that it
+ * names; a regular expression matches only such topics. In v0 the broker assigns the id of a new member.
  */
 
 const CLIENT_MEMBER_ID_SINCE = 1;
@@ -39,7 +39,7 @@ function heartbeat(
     call.header.apiVersion >= CLIENT_MEMBER_ID_SINCE || request.memberId !== "" || request.memberEpoch !== JOIN_EPOCH;
   const identified = { ...request, memberId: hasOwnId ? request.memberId : broker.newMemberId() };
   handleHeartbeat({ broker, call }, identified, {
-    isSupported: broker.servesConsumerGroups,
+    isDisabled: !broker.servesConsumerGroups,
     errorCodes: CONSUMER_ERRORS,
     deliver: (partition, respond) =>
       partition.consumerHeartbeat(request.groupId, heartbeatOf(identified, call), respond),

@@ -4,7 +4,7 @@ import type { Offset, PartitionIndex } from "#base/ids.ts";
 import type { AclRow } from "#contract/acls.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import type { FakeReplica } from "../../testing/fake-replica.ts";
-import { brokerRow, idOf, TestBroker } from "../../testing/test-broker.ts";
+import { idOf, TestBroker } from "../../testing/test-broker.ts";
 import type { TestClient } from "../../testing/test-client.ts";
 import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
 import { offsetFetch } from "#protocol/apis/09-offset-fetch.ts";
@@ -123,11 +123,13 @@ test("in version 0 the broker makes the id of a member", async () => {
   expect((await scene.beat({ ...joining, memberId: "m", groupId: "" })).errorCode).toBe(kafkaErrors.INVALID_REQUEST);
 });
 
-test("such groups are refused while a broker of the cluster does not know them", async () => {
+test("such groups are rejected if the cluster allows only classic groups", async () => {
   const scene = new Scene();
-  scene.broker.apply({ brokers: [brokerRow(3, { isFenced: true, abilities: [] })] });
-  const refused = await scene.beat({ ...JOINING, subscribedTopicNames: ["t"] });
-  expect(refused.errorCode).toBe(kafkaErrors.UNSUPPORTED_VERSION);
+  scene.broker.apply({
+    brokerConfigs: [{ broker: "", config: { "group.coordinator.rebalance.protocols": "classic" } }],
+  });
+  const response = await scene.beat({ ...JOINING, subscribedTopicNames: ["t"] });
+  expect(response.errorCode).toBe(kafkaErrors.UNSUPPORTED_VERSION);
   expect(await scene.listed([])).toEqual([]);
 });
 

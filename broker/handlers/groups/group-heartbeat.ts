@@ -48,8 +48,8 @@ interface Heartbeat {
 }
 
 interface GroupProtocol {
-  /** Whether every broker of the cluster supports this type of group. */
-  readonly isSupported: boolean;
+  /** The cluster's settings do not allow this type of group. */
+  readonly isDisabled?: boolean;
   /** The error codes that the members handle. */
   readonly errorCodes: ReadonlySet<number>;
   /** Passes the authorized heartbeat to its group. */
@@ -72,7 +72,7 @@ export function handleHeartbeat(
       heartbeatIntervalMs: result.heartbeatIntervalMs ?? 0,
       assignment: assignment === null ? null : { topicPartitions: topicPartitionsOf(assignment) },
     });
-  if (!protocol.isSupported) return respond({ errorCode: kafkaErrors.UNSUPPORTED_VERSION });
+  if (protocol.isDisabled === true) return respond({ errorCode: kafkaErrors.UNSUPPORTED_VERSION });
   const found = findGroup({ broker, call, operation: "READ" }, groupId, { mayBeUnnamed: true });
   if (found.kind === "refused") return respond({ errorCode: found.errorCode });
   if (!(subscribedTopicNames ?? []).every((name) => call.may("DESCRIBE", "TOPIC", name))) {

@@ -26,10 +26,9 @@ type Group = CommitMirroredOffsetsRequest["groups"][number];
 
 function commit(purpose: Purpose, group: Group, done: (errorCode: number) => void): void {
   const { groupId, isShareGroup, isReturn, offsets } = group;
-  const { image, servesShareGroups } = purpose.broker;
+  const { image } = purpose.broker;
   const found = findGroup(purpose, groupId);
   if (found.kind === "refused") return done(found.errorCode);
-  if (isShareGroup && !servesShareGroups) return done(kafkaErrors.UNSUPPORTED_VERSION);
   const partitions = offsets.values().map(({ topicId, partition, offset, metadata }) => ({
     topicId,
     partitionIndex: partition,

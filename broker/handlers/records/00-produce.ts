@@ -19,7 +19,7 @@ import type { VerificationGuard } from "../../replication/replica-answers.ts";
 import { type ProduceRequest, type ProduceResponse, produce } from "#protocol/apis/00-produce.ts";
 import type { Compression } from "#protocol/records/compression-in-threads.ts";
 import { recompress } from "#protocol/records/recompression.ts";
-import { compressionCodecs, compressionOf, isTransactional, producerIdOf } from "#protocol/records/record-batch.ts";
+import { compressionCodecs, compressionOf, producerIdOf } from "#protocol/records/record-batch.ts";
 import {
   type BatchFault,
   type BatchLimits,
@@ -76,8 +76,6 @@ import { storedCompression } from "./stored-compression.ts";
  * batches keep their order. Later batches of the transaction are appended immediately.
  *
  * A mirrored topic rejects every batch: with POLICY_VIOLATION, and during its promotion with a retriable error.
- *
- * While the cluster does not support transactions, a transactional id or batch is rejected with INVALID_TXN_STATE.
  */
 
 type Acks = -1 | 0 | 1;
@@ -265,11 +263,6 @@ class ProduceOperation {
     if (transactionalId !== null && !this.#call.may("WRITE", "TRANSACTIONAL_ID", transactionalId)) {
       return kafkaErrors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     }
-    const areAcksKnown = acks === -1 || acks === 0 || acks === 1;
-    if (!this.#broker.servesTransactions) {
-      if (!areAcksKnown) return kafkaErrors.INVALID_REQUIRED_ACKS;
-      return transactionalId === null ? 0 : kafkaErrors.INVALID_TXN_STATE;
-    }
     const { errorCode, producer } = writerOf(this.#request);
     if (errorCode !== 0) return errorCode;
     if (producer !== null && transactionalId !== null) {
@@ -277,7 +270,7 @@ class ProduceOperation {
       const transaction = new ProduceTransaction(this.#broker, { apiVersion, transactionalId, producer });
       this.#transactional = { transaction, unverified: [], held: [] };
     }
-    return areAcksKnown ? 0 : kafkaErrors.INVALID_REQUIRED_ACKS;
+    return acks === -1 || acks === 0 || acks === 1 ? 0 : kafkaErrors.INVALID_REQUIRED_ACKS;
   }
 
   #isDelayed(): boolean {
@@ -337,9 +330,6 @@ class ProduceOperation {
   #validate(batch: Uint8Array, fault: BatchFault | undefined, answer: PartitionAnswer): boolean {
     if (fault !== undefined) {
       this.#setError(fault, answer);
-    } else if (isTransactional(batch, 0) && !this.#broker.servesTransactions) {
-      answer.errorCode = kafkaErrors.INVALID_TXN_STATE;
-      answer.errorMessage = NO_TRANSACTIONS;
     } else if (this.#call.header.apiVersion < ZSTD_SINCE && compressionOf(batch, 0) === compressionCodecs.zstd) {
       answer.errorCode = kafkaErrors.UNSUPPORTED_COMPRESSION_TYPE;
       answer.errorMessage = `zstd requires Produce version ${ZSTD_SINCE} or later`;
@@ -508,7 +498,6 @@ class ProduceOperation {
 
 const HINTS_SINCE = 10;
 const NO_BYTES = new Uint8Array(0);
-const NO_TRANSACTIONS = "transactions are not supported by this cluster";
 
 /** The default limit for future timestamps is finite, and must not make every topic decompress its batches. */
 const hasStrictTimestampLimit = ({ timestampBeforeMaxMs, timestampAfterMaxMs }: TopicConfig): boolean =>

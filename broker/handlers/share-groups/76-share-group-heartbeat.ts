@@ -13,7 +13,6 @@ import { type Call, handler } from "../handler.ts";
  *
  * Behaviour: responds once the heartbeat's changes are committed to `__consumer_offsets`. A new member receives its
  * assignment in a later heartbeat, after the share coordinators have initialized the group's state in those partitions.
- * UNSUPPORTED_VERSION while a broker of the cluster does not support share groups.
  */
 
 function heartbeat(
@@ -24,7 +23,6 @@ function heartbeat(
   const { groupId, memberId, memberEpoch, rackId, subscribedTopicNames: topics } = request;
   const client = { clientId: call.header.clientId ?? "", clientHost: call.remoteHost };
   handleHeartbeat({ broker, call }, request, {
-    isSupported: broker.servesShareGroups,
     errorCodes: HEARTBEAT_ERRORS,
     deliver: (partition, respond) =>
       partition.shares.heartbeat(groupId, { memberId, memberEpoch, rackId, topics, ...client }, respond),

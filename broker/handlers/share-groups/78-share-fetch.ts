@@ -294,7 +294,7 @@ const countOf = ({ firstOffset, lastOffset }: AcquiredRecords): number => lastOf
 export const shareFetchHandler = handler(shareFetch, { served: { min: 1, max: 2 } }, (request, call, broker) => {
   // The request has no rack.
   call.countBytes?.(broker.consumerRacks.traffic.unknown);
-  const member = shareMemberOf(request, call, broker);
+  const member = shareMemberOf(request, call);
   if (isRefusal(member)) return refuse(call, member);
   const session = renewalProblem(request) ?? sessionFor(request, member, { call, broker });
   if (!isRefusal(session)) return serve(request, session, { call, broker });

@@ -30,7 +30,7 @@ export const shareAcknowledgeHandler = handler(
   shareAcknowledge,
   { served: { min: 1, max: 2 } },
   (request, call, broker) => {
-    const member = shareMemberOf(request, call, broker);
+    const member = shareMemberOf(request, call);
     if (isRefusal(member)) return refuse(call, member);
     const { topics, isRenewAck: mayRenew, shareSessionEpoch: epoch } = request;
     const isOpening = epoch === OPENING_EPOCH;

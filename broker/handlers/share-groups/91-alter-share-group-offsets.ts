@@ -42,7 +42,6 @@ function alter(
     call.answer({ throttleTimeMs: 0, errorCode, errorMessage: messages.get(errorCode) ?? null, responses: [] });
   const found = findGroup({ broker, call, operation: "READ" }, groupId);
   if (found.kind === "refused") return refuse(found.errorCode);
-  if (!broker.servesShareGroups) return refuse(kafkaErrors.UNSUPPORTED_VERSION);
   const { responses, starts, pending } = check(topics, call, broker);
   const answer = (errors: number | readonly number[]): void => {
     if (typeof errors === "number") return refuse(errors);

@@ -29,10 +29,8 @@ export const refusal = (errorCode: number, errorMessage: string | null = null): 
 export function shareMemberOf(
   request: Pick<ShareAcknowledgeRequest, "groupId" | "memberId">,
   call: Call<unknown>,
-  broker: BrokerContext,
 ): ShareMember | ShareRefusal {
   const { groupId: group, memberId } = request;
-  if (!broker.servesShareGroups) return refusal(kafkaErrors.UNSUPPORTED_VERSION);
   if (group === null) return refusal(kafkaErrors.INVALID_REQUEST, "Invalid group id in the request.");
   if (!call.may("READ", "GROUP", group)) return refusal(kafkaErrors.GROUP_AUTHORIZATION_FAILED);
   if (memberId === null || memberId.trim() === "" || memberId.length > MEMBER_ID_CHARS_MAX) {

@@ -18,8 +18,7 @@ import { askTransactions, findTransactions, errorForVersion } from "./transactio
  * retries.
  *
  * With a transactional id, the coordinator responds: the producer gets the next epoch, which fences the previous
- * producer. An open transaction is aborted first. Until the cluster supports transactions (see ApiVersions), such a
- * request is rejected with INVALID_TXN_STATE. A new transactional id gets THROTTLING_QUOTA_EXCEEDED while the
+ * producer. An open transaction is aborted first. A new transactional id gets THROTTLING_QUOTA_EXCEEDED while the
  * coordinator is at its limit.
  *
  * Not supported: two-phase commit (v6).
@@ -50,11 +49,6 @@ function initTransactional(
   broker: BrokerContext,
 ): void {
   const { transactionalId, transactionTimeoutMs: timeoutMs } = request;
-  if (!broker.servesTransactions) {
-    const mayWrite = call.may("WRITE", "TRANSACTIONAL_ID", transactionalId);
-    const { INVALID_TXN_STATE, TRANSACTIONAL_ID_AUTHORIZATION_FAILED } = kafkaErrors;
-    return call.answer(refusal(mayWrite ? INVALID_TXN_STATE : TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
-  }
   const found = findTransactions({ broker, call, operation: "WRITE" }, transactionalId);
   if (found.kind === "refused") return call.answer(refusal(found.errorCode));
   const expected = expectedOf(request);

@@ -16,11 +16,9 @@ import { rowChanges } from "../next-row/next-row.ts";
 import { hasDiskDamage, hasStoppedCleanly, registrationCommits, remainderOf } from "../restart.ts";
 import { withIncomplete, withUncompared } from "../standing/transitions.ts";
 import { partitionsWhere, type BrokerRecord, type State, UNKNOWN_STORAGE } from "../state.ts";
-import { mirroringMismatch } from "../mirror/support.ts";
 import { successorsOf } from "../successors.ts";
 import { recordedStore } from "../tiering/broker-store.ts";
 import { storeMismatch } from "../tiering/store-location.ts";
-import { isTooOldFor } from "../transactions.ts";
 
 /**
  * A broker dialled and said who it is. The same process again changes nothing, except that it is no longer fenced, and
@@ -67,12 +65,6 @@ function refusalOf(state: State, registration: Registration) {
     const belongs = `belongs to cluster ${registration.clusterId}, but this is cluster ${state.clusterId}`;
     return refuse("WRONG_CLUSTER", `the data directory of broker ${registration.brokerId} ${belongs}`);
   }
-  if (isTooOldFor(state, registration)) {
-    const why = "runs a version without transaction support, but this cluster uses transactions; upgrade the broker";
-    return refuse("WRONG_VERSION", `broker ${registration.brokerId} ${why}`);
-  }
-  const unmirrored = mirroringMismatch(state, registration);
-  if (unmirrored !== null) return refuse("WRONG_VERSION", unmirrored);
   const mismatch = storeMismatch(state, registration) ?? backupMismatch(state, registration);
   return mismatch === null ? null : refuse("WRONG_CLUSTER", mismatch);
 }

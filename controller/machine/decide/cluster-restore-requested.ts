@@ -1,6 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { OfferRestore } from "#contract/backup-control.ts";
-import { needsMirroring } from "#contract/mirror.ts";
 import { isPending, type RestoreReason } from "#contract/restore.ts";
 import { applyAll, draftOf } from "../apply.ts";
 import { withValidSettings } from "../backup/checked-metadata.ts";
@@ -12,7 +11,6 @@ import { cappedWarning } from "../backup/capped-replication.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { mirroringObstacle } from "../mirror/support.ts";
 import type { State } from "../state.ts";
 import { storeOffer } from "../tiering/store-location.ts";
 import { nameProblem } from "./topics-create-requested.ts";
@@ -50,8 +48,6 @@ export function decideClusterRestoreRequested(
     return reject("BackupExists", `the object store has a backup of this name, from cluster ${point.clusterId}`);
   }
   const { metadata, warnings } = withValidSettings(request.metadata);
-  const unsupported = metadata.topics.some(needsMirroring) ? mirroringObstacle(state) : null;
-  if (unsupported !== null) return reject("BrokerUnsupported", unsupported);
   const { isSecured, allowOpen } = state.backupOptions.restore!;
   if (metadata.isSecured && !isSecured && !allowOpen) {
     const risk = "the source authenticated its clients, but this cluster would let anyone read its records";

@@ -10,7 +10,7 @@ import { MIN_ISR_KEY } from "#contract/size-defaults.ts";
 import { applyAll, draftOf } from "../apply.ts";
 import { isUserTopic } from "#contract/internal-topics.ts";
 import type { Change } from "../changes.ts";
-import { deadLetterObstacle, withDeadLetterAuthor } from "../dead-letter-settings.ts";
+import { withDeadLetterAuthor } from "../dead-letter-settings.ts";
 import type { Decision } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { minIsrOf, minIsrSettingOf, withMinIsr } from "../min-isr.ts";
@@ -113,8 +113,6 @@ function alterGroup(state: State, asked: Asked, altered: Map<string, GroupConfig
   const before = altered.get(group) ?? state.groupConfigs.get(group) ?? { group, config: {} };
   const outcome = changeGroupConfig(asked.replaces === true ? {} : before.config, changes, topicLayers(state));
   if (outcome.kind === "refused") return { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: outcome.reason };
-  const obstacle = deadLetterObstacle(state, outcome.config, asked);
-  if (obstacle !== null) return { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: obstacle };
   const row = withDeadLetterAuthor(before, outcome.config, asked);
   const isSameAuthor = JSON.stringify(before.deadLetterAuthor) === JSON.stringify(row.deadLetterAuthor);
   if (!isSame(before.config, row.config) || !isSameAuthor) altered.set(group, row);

@@ -1,10 +1,8 @@
-import { kafkaErrors } from "#base/error-codes.ts";
-import { type Decision, decided } from "../decision.ts";
+import type { Decision } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { advanceMirrors, annotateMirrors, failMirrors, promoteMirrors } from "../mirror/mirror-states.ts";
 import { mirrorAcls } from "../mirror/mirrored-acls.ts";
 import { mirrorTopics } from "../mirror/mirrored-topics.ts";
-import { mirroringObstacle } from "../mirror/support.ts";
 import type { State } from "../state.ts";
 
 export function decideMirrorAlterRequested(
@@ -13,12 +11,8 @@ export function decideMirrorAlterRequested(
 ): Decision {
   const { change } = event;
   switch (change.kind) {
-    case "mirrorTopics": {
-      const errorMessage = mirroringObstacle(state);
-      if (errorMessage === null) return mirrorTopics(state, change.topics, event);
-      const response = { kind: "failed", errorCode: kafkaErrors.UNSUPPORTED_VERSION, errorMessage } as const;
-      return decided([], { kind: "admin", response });
-    }
+    case "mirrorTopics":
+      return mirrorTopics(state, change.topics, event);
     case "advanceMirrors":
       return advanceMirrors(state, change);
     case "annotateMirrors":

@@ -21,7 +21,6 @@ import { place } from "../placement.ts";
 import { clusterConfigOf, collisionKey, type State } from "../state.ts";
 import { drainConflict, stayingCount } from "../staying-brokers.ts";
 import { withConfiguredTiering } from "../tiering/topic-tiering.ts";
-import { problemOfTransactions } from "../transactions.ts";
 
 type Answered = Extract<AdminResponse, { kind: "createTopics" }>["topics"][number];
 type Problem = { readonly errorCode: number; readonly errorMessage: string };
@@ -47,10 +46,7 @@ export function decideTopicsCreateRequested(
           errorCode: kafkaErrors.INVALID_REQUEST,
           errorMessage: `Topic '${topic.name}' appears more than once in the request.`,
         }
-      : (nameProblem(draft, topic.name) ??
-        reservedProblem(topic) ??
-        problemOfTransactions(draft, topic.name) ??
-        configProblem(topic));
+      : (nameProblem(draft, topic.name) ?? reservedProblem(topic) ?? configProblem(topic));
     if (problem !== null) return refused(topic, problem);
     const topicId = event.topicIds[index]!;
     const created = create(draft, topic, { topicId, start: event.start + index, memory });
