@@ -19,9 +19,8 @@ const rowOf = (index: number, changed = {}) => ({
 const TOPICS = [{ topicId: TOPIC, name: "orders", config: { "flush.messages": "1" }, partitionCount: 2 }];
 
 /** A broker that leads two partitions with flush.messages=1. */
-async function leading(features: string[] | null = null) {
+async function leading() {
   const world = new PlayedController();
-  world.features = features;
   const broker = await world.start();
   await world.register({ ...EMPTY, topics: TOPICS, partitions: [rowOf(0), rowOf(1)] } as unknown as MetadataRows);
   const replica = (index: number) => broker.gateway!.broker.replicas.get(TOPIC, index) as Replica;
@@ -127,13 +126,6 @@ describe("after a failed fsync", () => {
     await world.clock.advance(500);
     expect(steps).toContain("write orders-0/00000000000000000000.log 0");
     expect(reports().at(-1)).toEqual({ type: "replicaDamage", topicId: TOPIC, partition: 0, ranges: [] });
-  });
-
-  test("the broker stops if its controller is of an earlier version", async () => {
-    const { world, reports, failSync } = await leading([]);
-    await failSync();
-    expect(world.failures).toHaveLength(1);
-    expect(reports()).toEqual([]);
   });
 });
 

@@ -4,7 +4,6 @@ import { LineDecoder, encodeLine } from "#base/json-lines.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock, settle } from "#base/testing/fake-clock.ts";
 import type { ControllerAnnouncement, KeptMetadata, Registration, ToBroker, ToController } from "#contract/control.ts";
-import { FEATURES } from "#contract/features.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import type { Address, ByteStream, ExchangeResult, Network } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
@@ -22,13 +21,10 @@ class FakeController implements Network {
   isReachable = true;
   stream: ByteStream | null = null;
 
-  features: readonly string[] = FEATURES;
-
   async exchange(address: Address): Promise<ExchangeResult> {
     this.dialled.push(`${address.host}:${address.port}`);
     if (!this.isReachable) return { kind: "unreachable", reason: "refused" };
     const [near, far] = streamPair();
-    Object.assign(near, { features: new Set(this.features) });
     const decoder = new LineDecoder(1e6);
     far.onData = (chunk) => this.received.push(...(decoder.push(chunk) as ToController[]));
     this.stream = far;
@@ -98,7 +94,7 @@ describe("control session", () => {
     });
   });
 
-  test("keeps cluster events across sessions, and knows whether its controller records them", async () => {
+  test("keeps cluster events across sessions", async () => {
     const { clock, network, session } = open();
     const scope = { isClusterWide: true, isPartial: false, changes: [] };
     const event = { controllerEpoch: 1, atMs: 9, cause: "of-a-later-version", brokers: [2], ...scope };
@@ -106,13 +102,11 @@ describe("control session", () => {
     network.register(1, 5);
     network.say({ type: "clusterEvent", event });
     await settle();
-    expect([session.events.isRecording, session.events.after(null)]).toEqual([true, [event]]);
-    network.features = [];
     network.stream?.destroy();
     await clock.advance(100);
     network.register(2, 6);
     await settle();
-    expect([session.events.isRecording, session.events.after(null)]).toEqual([false, [event]]);
+    expect(session.events.after(null)).toEqual([event]);
   });
 
   test("reports its stored metadata to a controller that asks for it during registration", async () => {
@@ -333,23 +327,6 @@ describe("control session", () => {
     await settle();
     network.say({ type: "adminAnswer", call: 2, response: { kind: "allocateProducerIds", first: 0, count: 1000 } });
     expect(await answer).toMatchObject({ count: 1000 });
-  });
-
-  test("sends no user or group requests to a controller that does not support them", async () => {
-    const { network, session } = open({ isStarted: false });
-    network.features = [];
-    session.start();
-    await settle();
-    network.register(1, 1);
-    await settle();
-    const group = { kind: "group", name: "g", changes: [] } as const;
-    for (const asked of [
-      { kind: "alterUsers", changes: [] },
-      { kind: "alterConfigs", resources: [group], validateOnly: false },
-    ] as const) {
-      expect(await session.admin(asked)).toMatchObject({ kind: "failed", errorCode: 35 });
-    }
-    expect(network.received.filter(({ type }) => type === "admin")).toEqual([]);
   });
 });
 

@@ -34,8 +34,7 @@ import type { SkipDamaged } from "#contract/damage.ts";
 import type { CheckConflict, TruncateLog } from "#contract/log-conflict.ts";
 import { inRowPieces, PieceJoiner } from "#contract/row-pieces.ts";
 import { type DiskShortage, isSameVersion, type MetadataVersion } from "#contract/rows.ts";
-import { EVENTS_FEATURE, NO_FEATURES, PIECES_FEATURE, TIERING_FEATURE } from "#contract/features.ts";
-import type { BrokerStore, TieringReport } from "#contract/tiering.ts";
+import type { BrokerStore } from "#contract/tiering.ts";
 import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { QueryLoad } from "#contract/load.ts";
@@ -46,7 +45,7 @@ import { ADMIN_TIMEOUT_MS, AdminCalls } from "./admin-calls.ts";
 import { type ImageChange, type ImageUpdate, MetadataImage } from "./metadata-image.ts";
 import { parseRedirect, parseToBroker } from "./parse.ts";
 import { ReceivedEvents } from "./received-events.ts";
-import { hasBackupRows, responseIfUnsupported } from "./request-support.ts";
+import { hasBackupRows, responseWithoutBackup } from "./without-backup.ts";
 import { OPERATOR_REDIAL_MS_MAX, overloadDelayMs } from "./operator-redial.ts";
 
 /** A controller's instruction to a broker's replicas, or to the broker itself. */
@@ -138,7 +137,6 @@ export class ControlSession {
   #brokerEpoch: BrokerEpoch = brokerEpoch(-1);
   #clusterId = "";
   #sessionTimeoutMs = 0;
-  #features = NO_FEATURES;
   #failures = 0;
   #redial: Timer | null = null;
   /** When to warn that there is no controller; null while there is one. */
@@ -179,6 +177,11 @@ export class ControlSession {
     return this.#state.kind === "registered";
   }
 
+  /** Stays true when the session is lost. */
+  get hasRegistered(): boolean {
+    return this.#brokerEpoch >= 0;
+  }
+
   /** 0 until this broker has registered once. */
   get sessionTimeoutMs(): number {
     return this.#sessionTimeoutMs;
@@ -216,19 +219,9 @@ export class ControlSession {
     if (this.#state.kind === "registered") this.#state.stream.write(encodeLine(message));
   }
 
-  /** Like `send`. The report is also dropped if the controller does not support tiered storage. */
-  sendTiering(report: TieringReport): void {
-    if (this.hasFeature(TIERING_FEATURE)) this.send(report);
-  }
-
   /** Like `send`. The report is also dropped if the cluster has neither a backup nor a restore. */
   sendBackup(report: BackupReport): void {
     if (hasBackupRows(this.#image)) this.send(report);
-  }
-
-  /** Whether the controller of the latest session has the feature. False before the first session. */
-  hasFeature(name: string): boolean {
-    return this.#features.has(name);
   }
 
   /** Sends an admin request to the controller. Never rejects: a call without a response resolves to `failed`. */
@@ -246,8 +239,8 @@ export class ControlSession {
       return { kind: "failed", errorCode: kafkaErrors.NOT_CONTROLLER, errorMessage };
     }
     const { stream } = this.#state as { readonly stream: ByteStream };
-    const unsupported = responseIfUnsupported(request, { features: stream.features, image: this.#image });
-    if (unsupported !== null) return unsupported;
+    const response = hasBackupRows(this.#image) ? null : responseWithoutBackup(request);
+    if (response !== null) return response;
     return this.#calls.ask(request, (call) => this.#sendCall(stream, call));
   }
 
@@ -428,8 +421,7 @@ export class ControlSession {
     const stream = this.#stream;
     if (kept.version === null || stream === null) return;
     const report: MetadataReport = { type: "metadataReport", version: kept.version, rows: kept.snapshot() };
-    const lines = stream.features.has(PIECES_FEATURE) ? inRowPieces(report) : [report];
-    for (const line of lines) stream.write(encodeLine(line));
+    for (const line of inRowPieces(report)) stream.write(encodeLine(line));
   }
 
   #onSnapshot({ version, rows }: Snapshot): void {
@@ -472,8 +464,6 @@ export class ControlSession {
     this.#clusterId = message.clusterId;
     this.#brokerEpoch = message.brokerEpoch;
     this.#sessionTimeoutMs = message.sessionTimeoutMs;
-    this.#features = stream.features;
-    this.events.isRecording = stream.features.has(EVENTS_FEATURE);
     this.#state = { kind: "registered", stream };
     this.#warnAtMs = null;
     this.#absenceMs = 0;

@@ -5,9 +5,6 @@ const KEPT_BYTES = 4 * 1024 * 1024;
 
 /** The cluster events that controllers have sent to this process (docs/adr/0046). */
 export class ReceivedEvents extends EventHistory {
-  /** Whether the controller of the latest session records events. */
-  isRecording = false;
-
   constructor() {
     super(KEPT_BYTES);
   }

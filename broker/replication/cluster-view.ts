@@ -20,8 +20,8 @@ export interface ClusterView extends BrokersView {
  */
 export interface ControllerLink {
   send(message: ToController): void;
-  /** Whether the controller of the latest session has the feature (docs/adr/0021). False before the first session. */
-  hasFeature(name: string): boolean;
+  /** Whether this process has had a session. Until then the broker has no current metadata. */
+  readonly hasRegistered: boolean;
 }
 
 /** Of the broker's process that the metadata knows; −1 when it knows none. */

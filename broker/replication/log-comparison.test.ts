@@ -35,12 +35,6 @@ test("a restarted follower that lacks committed records is removed from the ISR 
   expect(cluster.proposals().map(({ compared, incomplete }) => [compared, incomplete])).toEqual([[undefined, [2]]]);
 });
 
-test("an older controller gets no report", async () => {
-  cluster.isControllerOlder = true;
-  await restartFollower({});
-  expect(cluster.proposals()).toEqual([]);
-});
-
 test("a leader repeats a deletion that it has missed, but only in the leader epoch of its election", async () => {
   await cluster.commit({ missedDeletion: { leaderEpoch: leaderEpoch(3), logStart: offset(2) } });
   await cluster.elect(2, [1, 2, 3]);

@@ -1,10 +1,8 @@
-import { type BrokerId, FIRST_OFFSET, NO_BROKER, NO_EPOCH, type TopicId } from "#base/ids.ts";
+import { FIRST_OFFSET, NO_BROKER, NO_EPOCH, type TopicId } from "#base/ids.ts";
 import type { LogEnds, QueryLogEnds } from "#contract/control.ts";
-import { COMPARISON_FEATURE } from "#contract/features.ts";
 import { isInternalTopic } from "#contract/internal-topics.ts";
 import type { LogTail } from "#contract/log-tail.ts";
-import { awaitedReplicas } from "#contract/replica-standing.ts";
-import type { ClusterView, ControllerLink } from "./cluster-view.ts";
+import type { ClusterView } from "./cluster-view.ts";
 import type { RecordKeeper } from "./follower/record-keeper.ts";
 import { firstEpochsOf, logTailOf } from "./log-tail.ts";
 import type { Replica } from "./replica.ts";
@@ -15,9 +13,7 @@ import { isTiered } from "./tiered/remote-states.ts";
 const FIRST_EPOCHS_MAX = { log: 32, response: 100_000 };
 
 interface AskedBroker {
-  readonly me: BrokerId;
   readonly cluster: ClusterView;
-  readonly controller: ControllerLink;
   readonly keeper: RecordKeeper;
   get(topicId: TopicId, partition: number): Replica | undefined;
 }
@@ -28,10 +24,9 @@ export function logEndsOf(broker: AskedBroker, query: QueryLogEnds): LogEnds {
   const ends = query.partitions.flatMap(({ topicId, partition }): LogEnds["ends"] => {
     const replica = broker.get(topicId, partition);
     const row = broker.cluster.partition(topicId, partition);
-    const isAskedAgain = broker.controller.hasFeature(COMPARISON_FEATURE);
     // Writes in progress may be the last copy of committed records, and a reported log is not queried again.
     const isWriting = replica !== undefined && replica.log.writtenEnd < replica.log.logEnd;
-    const isUnsettled = isAskedAgain && isWriting && row?.leader === NO_BROKER;
+    const isUnsettled = isWriting && row?.leader === NO_BROKER;
     if (replica !== undefined && replica.damageReport.failure === undefined && !isUnsettled) {
       const { missingEnd, start } = replica;
       const strandedEnd = broker.keeper.pending.endOf(replica);
@@ -40,11 +35,7 @@ export function logEndsOf(broker: AskedBroker, query: QueryLogEnds): LogEnds {
       return [{ topicId, partition, ...tail, ...lineage, returned: returnedLogOf(replica) }];
     }
     // A directory that cannot be opened may hold committed records, so it counts like a broker that is down.
-    const empty = { topicId, partition, lastEpoch: NO_EPOCH, logEnd: FIRST_OFFSET };
-    if (isAskedAgain) return [{ ...empty, isUnreadable: true }];
-    // Without a response, an older controller neither elects a leader nor skips damaged offsets.
-    const isAwaited = row !== undefined && (row.leader < 0 ? awaitedReplicas(row) : row.replicas).includes(broker.me);
-    return isAwaited ? [] : [empty];
+    return [{ topicId, partition, lastEpoch: NO_EPOCH, logEnd: FIRST_OFFSET, isUnreadable: true }];
   });
   return { type: "logEnds", query: query.query, ends };
 }

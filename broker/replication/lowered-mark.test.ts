@@ -11,8 +11,7 @@ const kept = (id: number): number | undefined =>
 /** Three records on both disks, and checkpoints that call them committed; then broker 1 loses all from `logEnd` on. */
 async function lostWrites(logEnd: number): Promise<void> {
   cluster = new TestCluster([1, 2], { minIsr: 1 });
-  // With a controller that resolves log conflicts, the longer log would win.
-  cluster.isControllerOlder = true;
+  cluster.leaderWinsConflicts = true;
   await cluster.start();
   await cluster.clock.advance(50);
   for (const text of ["a", "b", "c"]) cluster.produce(1, text);

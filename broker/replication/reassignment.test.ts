@@ -316,14 +316,13 @@ describe("a replica that was removed", () => {
 });
 
 describe("a broker that returns with a copy that was declared lost", () => {
-  async function returned(change: Parameters<TestCluster["commit"]>[0], { isControllerOlder = false } = {}) {
+  async function returned(change: Parameters<TestCluster["commit"]>[0]) {
     await started();
     cluster.produce(1, "a");
     await settle();
     await cluster.kill(2);
     await cluster.commit({ isr: ids(1), declaredLost: ids(2), leaderEpoch: 2 as LeaderEpoch, ...change });
     const removal = jest.spyOn(store(2), "remove");
-    cluster.isControllerOlder = isControllerOlder;
     await cluster.startBroker(2);
     return { keptFrom: () => removal.mock.calls.map((call: unknown[]) => call[1]) };
   }
@@ -341,17 +340,5 @@ describe("a broker that returns with a copy that was declared lost", () => {
     await cluster.commit({ declaredLost: undefined, leaderEpoch: 3 as LeaderEpoch });
     await cluster.clock.advance(50);
     expect(cluster.log(2).content).toEqual(["0:a@1"]);
-  });
-
-  test.each([
-    ["sets it aside after the upgrade", ids(1), [0]],
-    ["keeps it if that controller has admitted it to the ISR", ids(1, 2), []],
-  ])("keeps the log under an older controller, and %s", async (_, isr, kept) => {
-    const { keptFrom } = await returned({ isr }, { isControllerOlder: true });
-    expect(keptFrom()).toEqual([]);
-    cluster.isControllerOlder = false;
-    cluster.manager(2).onSession();
-    await settle();
-    expect(keptFrom()).toEqual(kept);
   });
 });

@@ -79,7 +79,7 @@ export class ReplicaLifecycle {
   }
 
   /** Applies an event that does not come from a row, and wakes the waiting fetches. A closed replica ignores it. */
-  apply(event: "resign" | "resume" | "fail" | "close"): void {
+  apply(event: "resign" | "fail" | "close"): void {
     if (isFinal(this.#current.state)) return;
     this.#transition(event);
     this.#replica.notify();

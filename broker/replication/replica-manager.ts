@@ -212,7 +212,6 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     if (this.#isStopped) return;
     this.#assignments.onSession();
     this.#conflicts.onSession();
-    this.#failed.onSession();
     for (const replica of this.#table.all()) this.#reports.report(replica);
   }
 

@@ -85,7 +85,6 @@ const FROM_SOME = {
   leadRestore: { elected: "replicatingRestore" },
   restored: { replicatingRestore: "serving", followingRestore: "following" },
   resign: { serving: "resigned", replicatingRestore: "resigned" },
-  resume: { resigned: "elected" },
 } as const;
 
 export type ReplicaEvent = keyof typeof FROM_ANY | keyof typeof FROM_SOME;

@@ -517,19 +517,14 @@ describe("a hosted partition", () => {
     });
   });
 
-  test.each([
-    ["it was last in sync", { leader: -1, isr: [], lost: [2] }, false],
-    ["the last in-sync replica is incomplete", { leader: -1, isr: [], lost: [1], incomplete: [1] }, false],
-    ["the partition has a leader", { leader: 1, isr: [1] }, false],
-    ["log comparison does not wait for it", { leader: -1, isr: [], lost: [1] }, true],
-  ])("reports an unreadable log, to an older controller as empty and only if unneeded: %s", async (_, row, isEmpty) => {
+  test("reports an unreadable log", async () => {
     cluster = new TestCluster([1, 2], { minIsr: 1 });
     const store = cluster.stores.get(2)!;
     const open = store.open.bind(store);
     store.open = async () => {
       throw new TidemarkError("FILE_REFUSED", "not permitted");
     };
-    cluster.row = { ...cluster.row, ...(row as object) };
+    cluster.row = { ...cluster.row, leader: -1 as BrokerId, isr: [], lost: [2 as BrokerId] };
     await cluster.start();
     const { topicId, partition } = cluster.row;
     const ask = (): unknown => {
@@ -537,8 +532,6 @@ describe("a hosted partition", () => {
       return cluster.said.at(-1)?.message;
     };
     expect(ask()).toMatchObject({ ends: [{ isUnreadable: true }] });
-    cluster.isControllerOlder = true;
-    expect(ask()).toMatchObject({ type: "logEnds", ends: isEmpty ? [{ logEnd: 0 }] : [] });
     store.open = open;
     await cluster.clock.advance(30_000);
     expect(ask()).toMatchObject({ ends: [{ topicId, partition, logEnd: 0 }] });

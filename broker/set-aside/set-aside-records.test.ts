@@ -56,8 +56,7 @@ async function pass(totalMs: number): Promise<void> {
 /** Both brokers have the first record. Only broker 1 has `values`, above its high watermark. */
 async function diverge(values: readonly string[] = ["b", "c"]): Promise<void> {
   cluster = new TestCluster([1, 2], { minIsr: 1, newStore: (clock) => new KeepingStore(clock) });
-  // Without the conflict protocol, no guard delays a truncation.
-  cluster.isControllerOlder = true;
+  cluster.leaderWinsConflicts = true;
   await cluster.start();
   await pass(50);
   for (const value of ["a", ...values]) {
@@ -203,7 +202,7 @@ const AS_FOLLOWER = { replicas: ids(1, 2), removed: [] };
 test.each([
   ["a removed replica", { knownLoss: ELECTED_WITH_ONE_RECORD }, ["b", "c"]],
   ["a follower", { knownLoss: ELECTED_WITH_ONE_RECORD, ...AS_FOLLOWER }, ["b", "c"]],
-  ["a follower under an older controller", AS_FOLLOWER, ["a", "b", "c"]],
+  ["a follower whose row has no knownLoss", AS_FOLLOWER, ["a", "b", "c"]],
 ])("%s sets aside lost records below the leader's log start", async (_, change, kept) => {
   await diverge();
   const leader = cluster.replica(2);

@@ -82,7 +82,7 @@ export class Alone {
         me: 1 as BrokerId,
         tasks: new Scheduler(clock),
         cluster: this.broker.image,
-        controller: { send: () => {}, hasFeature: () => true },
+        controller: { send: () => {}, hasRegistered: true },
         logs: new LogFolders({ disk, clock, logger: silent, slabs: options.slabs }, this.#folder),
         keeper: DISCARDING_KEEPER,
         clusterId: () => "c",

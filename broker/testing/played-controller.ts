@@ -22,8 +22,6 @@ export class PlayedController implements Network {
   readonly failures: { error: unknown; hasMark: boolean }[] = [];
   stream: ByteStream | null = null;
   dials = 0;
-  /** Of the controller; null: those of this version. */
-  features: readonly string[] | null = null;
   #lives = 0;
 
   async exchange(): Promise<ExchangeResult> {
@@ -33,7 +31,6 @@ export class PlayedController implements Network {
     const joiner = new PieceJoiner();
     far.onData = (chunk) => this.heard.push(...joiner.push(decoder.push(chunk), (value) => value as ToController));
     this.stream = far;
-    if (this.features !== null) Object.assign(near, { features: new Set(this.features) });
     return { kind: "accepted", stream: near };
   }
 

@@ -35,7 +35,7 @@ function describe(
     return [{ ...event, changes, isPartial: event.isPartial && call.sees("DESCRIBE", "CLUSTER", CLUSTER_NAME) }];
   });
   const events = cursor === null ? visible.slice(-FIRST_EVENTS_MAX) : visible;
-  call.answer({ throttleTimeMs: 0, clusterId, isRecording: history.isRecording, events });
+  call.answer({ throttleTimeMs: 0, clusterId, isRecording: true, events });
 }
 
 export const describeClusterEventsHandler = handler(describeClusterEvents, { served: { min: 0, max: 0 } }, describe);

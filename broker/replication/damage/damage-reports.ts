@@ -2,7 +2,6 @@ import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
 import { areSameRanges, commonRanges, type OffsetRanges } from "#base/offset-ranges.ts";
 import type { ToController } from "#contract/control.ts";
 import { REPORTED_RANGES_MAX, type ReplicaDamage } from "#contract/damage.ts";
-import { DAMAGE_FEATURE } from "#contract/features.ts";
 import { damageOf, INTACT } from "#contract/partition-damage.ts";
 import { RepeatedReports } from "../../tasks/repeated-reports.ts";
 import type { Scheduler } from "../../tasks/scheduler.ts";
@@ -46,7 +45,7 @@ export class DamageReports {
   /** The replica's damage changed, or a new session began. */
   report(replica: ReportedReplica): void {
     this.#count(replica);
-    if (!this.#host.controller.hasFeature(DAMAGE_FEATURE)) return;
+    if (!this.#host.controller.hasRegistered) return;
     // An earlier report in flight could still change the row, so this report is sent even if the row matches it now.
     if (this.#unconfirmed.has(replica) || !this.#isInRow(replica)) this.#unconfirmed.force(replica, messageOf(replica));
   }
@@ -73,8 +72,7 @@ export class DamageReports {
 
   #unconfirmedOf(replica: ReportedReplica): ToController | null {
     const isHosted = this.#host.get(replica.topicId, replica.partition) === replica;
-    const isNews = isHosted && !this.#isInRow(replica) && this.#host.controller.hasFeature(DAMAGE_FEATURE);
-    return isNews ? messageOf(replica) : null;
+    return isHosted && !this.#isInRow(replica) ? messageOf(replica) : null;
   }
 }
 

@@ -12,7 +12,6 @@ import {
 } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { RECOVERY_EPOCHS_AHEAD } from "#contract/damage.ts";
-import { DAMAGE_FEATURE } from "#contract/features.ts";
 import { damageOf } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ClusterView, ControllerLink } from "../cluster-view.ts";
@@ -151,14 +150,9 @@ export class FailedReplicas {
     closed.resolve(replica.fail({ id, error }));
   }
 
-  /** A controller of an earlier version learns of a failed replica only if the broker stops. */
+  /** A failure before the first session stops the broker: its id needs the broker epoch. */
   get #canReport(): boolean {
-    return !this.#isStopped && this.#host.controller.hasFeature(DAMAGE_FEATURE);
-  }
-
-  onSession(): void {
-    const [failure] = this.#failures.values();
-    if (failure !== undefined && !this.#canReport) this.#host.onStorageFailure(failure.error);
+    return !this.#isStopped && this.#host.controller.hasRegistered;
   }
 
   /** The replica's partition has a new row. */

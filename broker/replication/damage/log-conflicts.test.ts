@@ -227,16 +227,12 @@ describe("a leader that has lost committed records", () => {
     expect([verdicts(), cluster.log(2).logStart, cluster.log(2).logEnd]).toEqual([["resigned"], 1, 3]);
   });
 
-  test("repeats its resignation to the next controller, and leads again under an older one", async () => {
+  test("repeats its resignation to the next controller", async () => {
     await committed();
     await leadsWithShortLog([1, 2, 3]);
     await cluster.clock.advance(500);
     cluster.manager(1).onSession();
     expect([verdicts(), cluster.replica(1).role]).toEqual([["resigned", "resigned"], "offline"]);
-    cluster.isControllerOlder = true;
-    cluster.manager(1).onSession();
-    await cluster.clock.advance(50);
-    expect(cluster.replica(1).role).toBe("leader");
   });
 });
 

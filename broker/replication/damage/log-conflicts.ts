@@ -1,5 +1,4 @@
 import type { Logger } from "#base/logging.ts";
-import { DAMAGE_FEATURE } from "#contract/features.ts";
 import { lossOf } from "#contract/known-loss.ts";
 import type { CheckConflict, ConflictChecked } from "#contract/log-conflict.ts";
 import type { ControllerLink } from "../cluster-view.ts";
@@ -59,15 +58,8 @@ export class LogConflicts {
 
   /** The rows of the new session are applied, so they show every resignation that a controller has acted on. */
   onSession(): void {
-    const { controller } = this.#host;
     this.#forgetDecided();
-    if (controller.hasFeature(DAMAGE_FEATURE)) {
-      for (const answer of this.#resigned.values()) controller.send(answer);
-      return;
-    }
-    // An older controller would never end the leader epoch.
-    for (const replica of this.#resigned.keys()) replica.lifecycle.apply("resume");
-    this.#resigned.clear();
+    for (const answer of this.#resigned.values()) this.#host.controller.send(answer);
   }
 
   #forgetDecided(): void {

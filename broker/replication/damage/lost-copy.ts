@@ -1,6 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
 import type { BrokerId, Offset, TopicId } from "#base/ids.ts";
-import { DECLARED_LOST_FEATURE } from "#contract/features.ts";
 import { isDeclaredLost } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ControllerLink } from "../cluster-view.ts";
@@ -21,12 +20,9 @@ export interface LostCopyHost {
   deleteRemoved(name: StoredName, keepFrom?: Offset): void;
 }
 
-/**
- * False before the first session, because the stored metadata may list a declaration that has ended. Also false under
- * an older controller, which would never end the declaration.
- */
+/** False before the first session, because the stored metadata may list a declaration that has ended. */
 export const hasLostCopy = ({ me, controller }: Broker, row: PartitionRow | undefined): boolean =>
-  isDeclaredLost(row, me) && controller.hasFeature(DECLARED_LOST_FEATURE);
+  isDeclaredLost(row, me) && controller.hasRegistered;
 
 /** Sets the whole log aside: a skip keeps the leader epochs, so no log comparison finds what the skip has changed. */
 export function setLostCopyAside(host: LostCopyHost, name: StoredName): void {

@@ -1,7 +1,6 @@
 import type { Clock } from "#base/clock.ts";
 import { NO_OFFSET, type Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
-import { DAMAGE_FEATURE } from "#contract/features.ts";
 import type { LogConflict } from "#contract/log-conflict.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import type { ControllerLink } from "../cluster-view.ts";
@@ -45,7 +44,7 @@ export class TruncationGuard {
 
   /** Whether the follower may remove the records that differ from the leader's. If not, the conflict is reported. */
   mayTruncate(mismatch: Mismatch): boolean {
-    const found = this.#ports.controller.hasFeature(DAMAGE_FEATURE) ? conflictOf(this.#partition, mismatch) : null;
+    const found = conflictOf(this.#partition, mismatch);
     if (found === null || found.conflict.from === this.#allowedFrom) return true;
     const { log, start } = this.#partition;
     // The report may get this replica elected, and a restart must then find the records.
@@ -68,8 +67,6 @@ export class TruncationGuard {
       if (conflict.isCommitted) this.#ports.onLogConflict?.();
     } else if (nowMs - this.#reportedAtMs < REPORT_AGAIN_MS) return;
     this.#reportedAtMs = nowMs;
-    start.save(() => {
-      if (controller.hasFeature(DAMAGE_FEATURE)) controller.send({ type: "logConflict", conflict });
-    });
+    start.save(() => controller.send({ type: "logConflict", conflict }));
   }
 }

@@ -2,7 +2,6 @@ import { assert } from "#base/assert.ts";
 import { type BrokerEpoch, type BrokerId, FIRST_OFFSET, type LeaderEpoch, type Offset } from "#base/ids.ts";
 import type { IsrProposal, IsrRefused } from "#contract/control.ts";
 import { isExcludedByDemotion } from "#contract/demoted-replicas.ts";
-import { COMPARISON_FEATURE } from "#contract/features.ts";
 import { NO_BROKERS } from "#contract/packed-partitions.ts";
 import { awaitsComparison, isUncompared } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -141,7 +140,7 @@ export class IsrProposals {
   /** The in-sync followers that cannot be elected until this leader has compared their logs. */
   #uncompared(): readonly BrokerId[] {
     const { row } = this.#partition;
-    if (!awaitsComparison(row) || !this.#ports.controller.hasFeature(COMPARISON_FEATURE)) return NO_BROKERS;
+    if (!awaitsComparison(row)) return NO_BROKERS;
     return row.isr.filter((broker) => isUncompared(row, broker));
   }
 

@@ -66,12 +66,4 @@ describe("a removed replica", () => {
     await cluster.clock.advance(1000);
     expect(cluster.log(3).logEnd).toBe(2);
   });
-
-  test("is deleted under a controller that would never end the wait", async () => {
-    const { cluster } = await removed();
-    cluster.isControllerOlder = true;
-    cluster.manager(3).onSession();
-    await settle();
-    expect(cluster.log(3)).toBeUndefined();
-  });
 });

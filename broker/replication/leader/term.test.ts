@@ -31,8 +31,6 @@ test("a term outlasts the store check and a resignation, but prepares the log on
   expect(await observe()).toEqual([true, true, undefined]);
   lifecycle.apply("resign");
   expect(await observe()).toEqual([true, false, undefined]);
-  lifecycle.apply("resume");
-  expect(await observe()).toEqual([true, true, undefined]);
 });
 
 test("a term that ends during a load neither finishes it nor runs its queued steps", async () => {

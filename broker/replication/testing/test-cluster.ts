@@ -44,9 +44,9 @@ export class TestCluster {
   /** What each broker may be fed with by all others. */
   takenBytesPerSecond = Number.MAX_SAFE_INTEGER;
   followersServeReads = true;
-  /** The controller has no features. */
-  isControllerOlder = false;
   /** Of both sides of the streams that are opened from now on. */
+  /** Every log conflict is resolved in favour of the leader, which is not asked. */
+  leaderWinsConflicts = false;
   streamFeatures = FEATURES;
   remoteTier: RemoteTier<Replica> | null = null;
   /** The field of the topic's row, by broker. */
@@ -239,7 +239,9 @@ export class TestCluster {
   /** Passes log conflicts on as the controller does. After a resignation the test elects. */
   #onSaid(from: number, message: ToController): void {
     this.said.push({ from, message });
-    if (message.type === "logConflict") {
+    if (message.type === "logConflict" && this.leaderWinsConflicts) {
+      this.clock.soon(() => this.managers.get(from)?.onDirective({ ...message.conflict, type: "truncateLog" }));
+    } else if (message.type === "logConflict") {
       const conflict = { ...message.conflict, follower: from as BrokerId, followerEpoch: this.broker(from).epoch };
       this.clock.soon(() => this.managers.get(this.row.leader)?.onDirective({ type: "checkConflict", conflict }));
     } else if (message.type === "conflictChecked" && message.verdict !== "resigned") {
@@ -266,7 +268,7 @@ export class TestCluster {
         me: id as BrokerId,
         tasks: new Scheduler(this.clock),
         cluster,
-        controller: { send: (message) => this.#onSaid(id, message), hasFeature: () => !this.isControllerOlder },
+        controller: { send: (message) => this.#onSaid(id, message), hasRegistered: true },
         logs: this.stores.get(id) as TestStore,
         keeper: this.stores.get(id)?.keeper ?? DISCARDING_KEEPER,
         clusterId: () => "test",

@@ -53,7 +53,7 @@ export function newUploadContext(host: TieringHost, remote: RemoteLayer, backupN
     reports: new RepeatedReports(host.tasks, {
       repeatMs: REPORT_AGAIN_MS,
       reportOf: (subject) => subject.report(),
-      send: (reports) => reports.forEach((report) => host.session.sendTiering(report)),
+      send: (reports) => reports.forEach((report) => host.session.send(report)),
     }),
     garbage: new GarbageQueue({ ...host, store, unneeded }),
     writer: newWriter(host.random),
