@@ -65,17 +65,6 @@ describe("a damage report", () => {
     expect([ranges?.length, ranges?.at(-1)]).toEqual([16, range(150, 991)]);
   });
 
-  test("is forgotten when the broker returns with a version that does not report damage", async () => {
-    const cluster = await started();
-    await report(cluster, 2, { ranges: [range(10, 20)] });
-    cluster.broker(2).cut();
-    const older = new FakeBroker(2);
-    older.features = [];
-    await cluster.join(older);
-    await cluster.pass(50);
-    expect(cluster.row()).not.toHaveProperty("damaged");
-  });
-
   test("that the store rejected does not replace a later one", async () => {
     const cluster = await started();
     cluster.metadata.refuses = () => "exceeded quota";

@@ -1,7 +1,7 @@
 import type { BrokerId, PartitionIndex, TopicId } from "../base/ids.ts";
 import type { BrokerLoad } from "./balancing.ts";
 
-/** Asks a broker for a `LoadReport`. Brokers report only on request, so older controllers get no report. */
+/** Asks a broker for a `LoadReport`. */
 export interface QueryLoad {
   readonly type: "queryLoad";
 }
@@ -57,7 +57,7 @@ export interface PartitionLoad {
   readonly bytesOutPerSecond: number;
 }
 
-/** The load that brokers have reported. Null: no report yet, or the broker's version reports no load. */
+/** The load that brokers have reported. Null: no report yet. */
 export interface Loads {
   partition(name: { readonly topicId: TopicId; readonly partition: PartitionIndex }): PartitionLoad | null;
   broker(broker: BrokerId): BrokerLoad | null;

@@ -160,14 +160,6 @@ describe("continuous balancing", () => {
     expect(cluster.rows.flatMap(({ moveCause }) => moveCause ?? [])).toEqual(causes);
   });
 
-  test("plans by counts while a broker's version reports no load", async () => {
-    const cluster = await enabled().startWith(ONE_LEADER, { oldBroker: 3 });
-    await cluster.pass(PLAN_MS);
-    expect(cluster.assignments.map(([leader]) => leader!).sort((a, b) => a - b)).toEqual([1, 1, 2, 2, 3, 3]);
-    expect(cluster.balancing.imbalancePercent).toBeNull();
-    expect(cluster.broker(3).received.map(({ type }) => type)).not.toContain("queryLoad");
-  });
-
   test("waits for a full cool-down after a takeover", async () => {
     const cluster = await enabled().startWith(ONE_LEADER);
     await cluster.pass(9000);

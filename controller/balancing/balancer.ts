@@ -181,7 +181,7 @@ export class Balancer {
     const { loads, loadQueries } = this.#links;
     if (this.#clock.monotonic() - this.#windowStartMs < windowMsOf(this.#links.moveOptions().balancing)) return false;
     return [...this.#links.state().brokers.keys()].every(
-      (id) => !loadQueries.reportsLoad(id) || loads.hasFullWindow(id),
+      (id) => !loadQueries.hasSession(id) || loads.hasFullWindow(id),
     );
   }
 

@@ -30,7 +30,7 @@ export class LoadQueries {
   readonly #clock: Clock;
   readonly #table: LoadTable;
   readonly #links: LoadQueryLinks;
-  /** The last query of each broker that reports load, oldest first. */
+  /** The last query of each broker with a session, oldest first. */
   readonly #queries = new Map<BrokerId, Query>();
   #prunedAtMs = 0;
 
@@ -40,9 +40,9 @@ export class LoadQueries {
     this.#links = links;
   }
 
-  onRegistered(broker: BrokerId, { reportsLoad }: { reportsLoad: boolean }): void {
+  onRegistered(broker: BrokerId): void {
     this.#table.onRegistered(broker);
-    if (reportsLoad) this.#query(broker);
+    this.#query(broker);
   }
 
   onSessionLost(broker: BrokerId): void {
@@ -59,8 +59,7 @@ export class LoadQueries {
     query.response = null;
   }
 
-  /** Whether the broker has a session, and its version reports load. */
-  reportsLoad(broker: BrokerId): boolean {
+  hasSession(broker: BrokerId): boolean {
     return this.#queries.has(broker);
   }
 

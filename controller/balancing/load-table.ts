@@ -105,7 +105,7 @@ export class LoadTable implements Loads {
     return entry !== undefined && entry.atMs - entry.sinceMs >= this.#links.windowMs();
   }
 
-  /** The new session may belong to a version that reports no load. */
+  /** The new session may belong to a process with another disk. */
   onRegistered(broker: BrokerId): void {
     this.#brokers.delete(broker);
   }

@@ -65,10 +65,10 @@ export class MovePlanner {
     return this.#links.loadQueries.refresh();
   }
 
-  /** The broker has a session, and has reported its disk usage in it, unless its version reports none. */
+  /** The broker has a session, and has reported its disk usage in it. */
   mayReceive(broker: BrokerId): boolean {
-    const { hasSession, loadQueries, loads } = this.#links;
-    return hasSession(broker) && (!loadQueries.reportsLoad(broker) || loads.broker(broker) !== null);
+    const { hasSession, loads } = this.#links;
+    return hasSession(broker) && loads.broker(broker) !== null;
   }
 
   async drain(): Promise<PlannedMove[] | null> {

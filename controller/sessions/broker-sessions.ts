@@ -13,7 +13,6 @@ import {
 import type { CopyProgress } from "#contract/copy-progress.ts";
 import type { WaitingDeadLetters } from "#contract/dead-letters.ts";
 import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
-import { isDamaged } from "#contract/partition-damage.ts";
 import type { DiskShortage, MetadataVersion } from "#contract/rows.ts";
 import type { BrokerStore } from "#contract/tiering.ts";
 import { isSameSummary, type SetAsideSummary } from "#contract/set-aside.ts";
@@ -27,7 +26,7 @@ import type { EventResult } from "../machine/decision.ts";
 import { judgeKeptVersion } from "../machine/kept-version.ts";
 import { isOlderCopy } from "../machine/restart.ts";
 import { movesAwayFrom } from "../machine/successors.ts";
-import { type BrokerRecord, partitionsWhere } from "../machine/state.ts";
+import type { BrokerRecord } from "../machine/state.ts";
 import { isStoreRecorded } from "../machine/tiering/broker-store.ts";
 import type { HandOvers } from "../moves/hand-overs.ts";
 import type { LogComparison } from "../recovery/log-comparison.ts";
@@ -340,24 +339,14 @@ export class BrokerSessions {
     feed.welcome(session, registered, { state, told: registration });
     this.#logger.info("broker registered", { broker, incarnation, brokerEpoch: answer.brokerEpoch });
     comparison.onRegistered(broker);
-    if (!session.reportsDamage) this.#forgetDamage(holder);
     this.#options.events.welcome(session);
-    this.#options.loadQueries.onRegistered(broker, session);
+    this.#options.loadQueries.onRegistered(broker);
   }
 
   /** The registration may have been committed nevertheless. Probes detect a dead broker before its session expires. */
   #onClosedWhileRegistering({ brokerId, incarnation }: Registration): void {
     const hasOtherStream = this.holder(brokerId)?.incarnation === incarnation;
     if (!hasOtherStream) this.#options.detector.disconnected(brokerId, incarnation);
-  }
-
-  /** A broker that was rolled back to an older version would never withdraw its reports. */
-  #forgetDamage({ broker, epoch: brokerEpoch }: SessionHolder): void {
-    const { queue } = this.#options;
-    for (const { row } of partitionsWhere(queue.state, (one) => isDamaged(one, broker))) {
-      const report = { type: "replicaDamage", topicId: row.topicId, partition: row.partition, ranges: [] } as const;
-      queue.submit({ kind: "damageReported", broker, brokerEpoch, report });
-    }
   }
 
   #refuse(session: Session, { code, reason }: { code: Refused["code"]; reason: string }): void {

@@ -37,9 +37,8 @@ class World {
     this.feed.publish({ type: "delta", version, rows: rowsOf(changes) }, changes, this.sessions);
   }
 
-  join({ isOld = false, metadataVersion = null as MetadataVersion | null } = {}) {
+  join({ metadataVersion = null as MetadataVersion | null } = {}) {
     const [near, far] = streamPair();
-    if (isOld) Object.assign(far, { features: new Set() });
     const chunks: Uint8Array[] = [];
     const write = far.write.bind(far);
     far.write = (chunk) => {
@@ -53,7 +52,7 @@ class World {
     const answer = { type: "registered", clusterId: "c", sessionTimeoutMs: 1, ...epochs } as const;
     this.feed.welcome(session, answer, { state, told: { metadataVersion, metadataWriter: "w" } });
     const lines = () => new LineDecoder(1e9).push(Buffer.concat(chunks)) as ToBroker[];
-    return { near, far, chunks, lines, messages: () => new PieceJoiner().push(lines(), parseToBroker) };
+    return { near, far, chunks, messages: () => new PieceJoiner().push(lines(), parseToBroker) };
   }
 }
 
@@ -133,16 +132,6 @@ test("a broker that reads slowly is given little at a time, and gets everything 
   near.resume();
   await settle();
   expect(messages().map((message) => message?.type)).toEqual(["snapshot", "registered", "delta"]);
-});
-
-test("a broker of an earlier release gets all rows in the messages themselves", async () => {
-  const world = new World();
-  world.commit(topicCreated(1, 1200));
-  const snapshot = snapshotRows(world.state);
-  const { lines } = world.join({ isOld: true });
-  world.commit(topicCreated(2, 1));
-  await settle();
-  expect(lines()).toMatchObject([{ snapshot }, { rows: rowsOf(topicCreated(2, 1)) }]);
 });
 
 test("after very many deleted topics the index forgets them, and brokers get a new snapshot", async () => {

@@ -18,7 +18,7 @@ const ROW_BYTES = 250;
 /** A broker that lacks more partitions gets a snapshot: brokers share a snapshot, but rarely a catch-up. */
 const CATCH_UP_PARTITIONS_MAX = 20_000;
 
-type Receiver = Pick<Session, "readsPieces" | "sendChunks">;
+type Receiver = Pick<Session, "sendChunks">;
 
 interface Kept {
   readonly version: MetadataVersion;
@@ -48,8 +48,7 @@ export class MetadataFeed {
   readonly #clock: Clock;
   readonly #changes: ChangeIndex;
   readonly #writer: string;
-  /** `whole`: for brokers of earlier releases. */
-  readonly #kept = new Map<"pieces" | "whole", Kept>();
+  #kept: Kept | null = null;
   #lastCatchUp: CatchUp | null = null;
 
   /** @param options.writer  this controller's incarnation. */
@@ -62,8 +61,8 @@ export class MetadataFeed {
   /** To be called for every commit. */
   publish(delta: Delta, changes: readonly Change[], receivers: Iterable<Receiver>): void {
     this.#changes.note({ version: delta.version, writer: this.#writer, changes });
-    const [pieces, whole] = [new SharedText(linesOf(inRowPieces(delta))), new SharedText(linesOf([delta]))];
-    for (const one of receivers) one.sendChunks(one.readsPieces ? pieces : whole, changes.length * ROW_BYTES);
+    const pieces = new SharedText(linesOf(inRowPieces(delta)));
+    for (const one of receivers) one.sendChunks(pieces, changes.length * ROW_BYTES);
   }
 
   /** Answers a registration, and brings the broker to `state`. */
@@ -72,7 +71,6 @@ export class MetadataFeed {
     answer: Omit<Registered, "snapshot">,
     { state, told }: { state: State; told: Pick<Registration, "metadataVersion" | "metadataWriter"> },
   ): void {
-    if (!receiver.readsPieces) return this.#sendWhole(receiver, answer, state);
     const { metadataVersion: version, metadataWriter: writer = "" } = told;
     const lacking = version === null ? null : this.#catchUpSince({ version, writer }, state);
     const { since, pieces, rest } = lacking ?? this.#sendSnapshot(receiver, state);
@@ -81,8 +79,7 @@ export class MetadataFeed {
   }
 
   stop(): void {
-    for (const { expiry } of this.#kept.values()) expiry.cancel();
-    this.#kept.clear();
+    this.#forgetSnapshot();
     this.#forgetCatchUp();
   }
 
@@ -111,11 +108,11 @@ export class MetadataFeed {
    */
   #sendSnapshot(receiver: Receiver, state: State): CatchUp {
     const since = ({ version }: Kept) => this.#catchUpSince({ version, writer: this.#writer }, state);
-    let kept = this.#kept.get("pieces");
-    let catchUp = kept === undefined ? null : since(kept);
-    if (kept === undefined || catchUp === null) {
+    let kept = this.#kept;
+    let catchUp = kept === null ? null : since(kept);
+    if (kept === null || catchUp === null) {
       const snapshot: Snapshot = { type: "snapshot", version: state.version, rows: snapshotRows(state) };
-      kept = this.#keep("pieces", state.version, linesOf(inRowPieces(snapshot)));
+      kept = this.#keep(state.version, linesOf(inRowPieces(snapshot)));
       catchUp = since(kept);
       assert(catchUp !== null, "the index has seen every commit of this controller");
     }
@@ -123,20 +120,15 @@ export class MetadataFeed {
     return catchUp;
   }
 
-  /** One line with all rows. Only its beginning differs between brokers. */
-  #sendWhole(receiver: Receiver, answer: Omit<Registered, "snapshot">, state: State): void {
-    const kept = this.#kept.get("whole");
-    const isCurrent = kept !== undefined && isSameVersion(kept.version, state.version);
-    const { text } = isCurrent ? kept : this.#keep("whole", state.version, jsonPieces(snapshotRows(state)));
-    const head = `${JSON.stringify(answer).slice(0, -1)},"snapshot":`;
-    for (const part of [new SharedText([head]), text, new SharedText(["}\n"])]) receiver.sendChunks(part, 0);
+  #keep(version: MetadataVersion, texts: Iterable<string>): Kept {
+    this.#forgetSnapshot();
+    const expiry = this.#clock.after(KEPT_MS, () => this.#forgetSnapshot());
+    this.#kept = { version, text: new SharedText(texts), expiry };
+    return this.#kept;
   }
 
-  #keep(form: "pieces" | "whole", version: MetadataVersion, texts: Iterable<string>): Kept {
-    this.#kept.get(form)?.expiry.cancel();
-    const expiry = this.#clock.after(KEPT_MS, () => this.#kept.delete(form));
-    const kept = { version, text: new SharedText(texts), expiry };
-    this.#kept.set(form, kept);
-    return kept;
+  #forgetSnapshot(): void {
+    this.#kept?.expiry.cancel();
+    this.#kept = null;
   }
 }

@@ -2,7 +2,6 @@ import { isTidemarkError } from "#base/errors.ts";
 import type { BrokerEpoch, BrokerId, Incarnation } from "#base/ids.ts";
 import { encodeLine, LineDecoder } from "#base/json-lines.ts";
 import { CONTROL_LINE_BYTES_MAX, type Registration, type ToBroker, type ToController } from "#contract/control.ts";
-import { DAMAGE_FEATURE, EVENTS_FEATURE, LOAD_FEATURE, PIECES_FEATURE } from "#contract/features.ts";
 import type { WaitingDeadLetters } from "#contract/dead-letters.ts";
 import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
 import { PieceJoiner } from "#contract/row-pieces.ts";
@@ -69,22 +68,6 @@ export class Session {
 
   get remote(): string {
     return this.#stream.remote;
-  }
-
-  get readsPieces(): boolean {
-    return this.#stream.features.has(PIECES_FEATURE);
-  }
-
-  get readsEvents(): boolean {
-    return this.#stream.features.has(EVENTS_FEATURE);
-  }
-
-  get reportsLoad(): boolean {
-    return this.#stream.features.has(LOAD_FEATURE);
-  }
-
-  get reportsDamage(): boolean {
-    return this.#stream.features.has(DAMAGE_FEATURE);
   }
 
   send(message: ToBroker): void {

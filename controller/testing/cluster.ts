@@ -9,16 +9,17 @@ import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { IsrProposal, KeptMetadata, Registered, Registration, ToBroker, ToController } from "#contract/control.ts";
 import { CONTROL_PATH } from "#contract/internal-routes.ts";
 import type { HandOver } from "#contract/hand-over.ts";
-import { FEATURES, LOAD_FEATURE } from "#contract/features.ts";
 import { PieceJoiner } from "#contract/row-pieces.ts";
 import type { MetadataVersion, PartitionRow } from "#contract/rows.ts";
 import type { Address, ByteStream, Network, ProbeResult } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
-import type { LoadReport } from "#contract/load.ts";
+import type { BrokerSample, LoadReport } from "#contract/load.ts";
 import type { WaitReport } from "#contract/wait-report.ts";
 import { Controller, type ControllerEnd, type ControllerOptions } from "../controller.ts";
 import { predecessorsOf, registrationOf } from "../machine/testing/registration.ts";
 import { MemoryMetadata, MemoryStore, type StoreFaults } from "./memory-store.ts";
+
+const IDLE: BrokerSample = { sizeBytes: 0, disk: null, bytesIn: 0, bytesOut: 0, busyMs: 0 };
 
 /** Ids that differ and repeat in each run. */
 function countingRandom(): Random {
@@ -43,14 +44,14 @@ export class FakeBroker {
   /** What it was told before, sent when it is asked for. */
   kept: KeptMetadata | null = null;
   announced = 0;
-  features = FEATURES;
-  /** Its response to load queries. Null: its version reports no load. */
-  load: (() => LoadReport) | null = null;
+  /** Its response to load queries. By default it is idle, and does not know its disk's size. */
+  load = (): LoadReport => ({ type: "loadReport", periodMs: 0, topics: [], broker: IDLE });
   /** Its answer about every log, with records of leader epoch 0. Null: it does not answer. */
   logEnd: number | null = null;
   /** Sent with every heartbeat. */
   waits: WaitReport | undefined;
   #isRegistered = false;
+  #owesLoad = false;
   #stream: ByteStream | null = null;
   flushesBackup = true;
   readonly #different: Partial<Registration>;
@@ -89,8 +90,6 @@ export class FakeBroker {
 
   #accept(): ByteStream {
     const [near, far] = streamPair();
-    const features = this.features.filter((feature) => feature !== LOAD_FEATURE || this.load !== null);
-    Object.assign(far, { features: new Set(features) });
     const decoder = new LineDecoder(1e9);
     const joiner = new PieceJoiner();
     near.onData = (chunk) => {
@@ -114,6 +113,7 @@ export class FakeBroker {
     const { objectStore } = this.registration;
     const brokerEpoch = this.registered?.brokerEpoch ?? -1;
     this.say({ type: "heartbeat", brokerEpoch, applied: null, objectStore, waits: this.waits });
+    this.#reportLoad();
   }
 
   /** The process ends: its sockets close and its port refuses. */
@@ -150,7 +150,10 @@ export class FakeBroker {
   #onMessage(message: ToBroker): void {
     if (message.type === "flushBackup" && this.flushesBackup)
       return this.say({ type: "backupFlushed", call: message.call, isCovered: true });
-    if (message.type === "queryLoad" && this.load !== null) return this.say(this.load());
+    if (message.type === "queryLoad") {
+      this.#owesLoad = true;
+      return this.#reportLoad();
+    }
     if (message.type === "clusterEvent") this.events.push(message.event);
     else this.received.push(message);
     if (message.type === "registered") this.#isRegistered = true;
@@ -160,6 +163,13 @@ export class FakeBroker {
       const ends = message.partitions.map((name) => ({ ...name, lastEpoch: 0, logEnd: this.logEnd }));
       this.say({ type: "logEnds", query: message.query, ends });
     }
+  }
+
+  /** A silent process responds when it resumes. */
+  #reportLoad(): void {
+    if (!this.#owesLoad || this.process !== "answers") return;
+    this.#owesLoad = false;
+    this.say(this.load());
   }
 
   #oblige({ topicId, partition, leaderEpoch, target, attempt }: HandOver): void {

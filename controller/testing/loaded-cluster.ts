@@ -26,17 +26,16 @@ export class LoadedCluster extends TestCluster {
   isDiskShared = false;
 
   /** Starts three brokers. */
-  async startWith(assignments: readonly number[][], { oldBroker = -1 } = {}): Promise<this> {
+  async startWith(assignments: readonly number[][]): Promise<this> {
     await this.controller.start();
     for (const id of [1, 2, 3]) {
       const broker = new FakeBroker(id, this.isDiskShared ? {} : { device: `disk-${id}` });
       let reportedAtMs = this.clock.monotonic();
-      const report = (): LoadReport => {
+      broker.load = (): LoadReport => {
         const periodMs = this.clock.monotonic() - reportedAtMs;
         reportedAtMs += periodMs;
         return this.#report(id, periodMs);
       };
-      broker.load = id === oldBroker ? null : report;
       await this.join(broker);
     }
     for (const [index, replicas] of assignments.entries()) await this.createTopic(`t${index}`, [replicas]);

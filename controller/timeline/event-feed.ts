@@ -15,7 +15,7 @@ const KEPT_BYTES = 512 * 1024;
 const PROMPT_CHANGES_MAX = 200;
 const LARGE_COMMIT_DELAY_MS = 500;
 
-type Receiver = Pick<Session, "readsEvents" | "sendChunks">;
+type Receiver = Pick<Session, "sendChunks">;
 
 interface Pending {
   /** Unix time. */
@@ -96,7 +96,7 @@ export class EventFeed {
 function send(events: readonly ClusterEvent[], receivers: Iterable<Receiver>): void {
   const text = new SharedText(linesOf(events));
   const sizeBytes = events.reduce((sum, event) => sum + eventBytes(event), 0);
-  for (const receiver of receivers) if (receiver.readsEvents) receiver.sendChunks(text, sizeBytes);
+  for (const receiver of receivers) receiver.sendChunks(text, sizeBytes);
 }
 
 function* linesOf(events: readonly ClusterEvent[]): Generator<string> {

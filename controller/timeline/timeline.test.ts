@@ -4,7 +4,6 @@ import { settle } from "#base/testing/fake-clock.ts";
 import type { ClusterEvent } from "#contract/cluster-events.ts";
 import type { Registration } from "#contract/control.ts";
 import { EVENT_BYTES_MAX, eventBytes } from "#contract/event-history.ts";
-import { EVENTS_FEATURE, FEATURES } from "#contract/features.ts";
 import { FakeBroker, TestCluster } from "../testing/cluster.ts";
 
 const WITNESS = 4;
@@ -257,15 +256,6 @@ test("a restarted broker gets the events that it missed, with the same unique ti
   ]);
   expect(events).toEqual(cluster.broker(2).events);
   expect(new Set(events.map(({ atMs }) => atMs)).size).toBe(events.length);
-});
-
-test("a broker of an earlier version gets no events", async () => {
-  const cluster = await started();
-  const old = new FakeBroker(5);
-  old.features = FEATURES.filter((feature) => feature !== EVENTS_FEATURE);
-  await cluster.join(old);
-  await kill(cluster, 1);
-  expect([old.isConnected, old.events]).toEqual([true, []]);
 });
 
 test("a large failover is described after its delta has been sent, with its own time and in order", async () => {

@@ -294,11 +294,3 @@ describe("a healthy leader", () => {
     expect(cluster.proposals()[0]?.isr.map(({ broker }) => broker)).toEqual([1, 2]);
   });
 });
-
-test("a follower of an older version gets the frame that it knows, and truncates as before", async () => {
-  await committed();
-  cluster.streamFeatures = [];
-  await leadsWithShortLog([1, 2, 3]);
-  await cluster.clock.advance(500);
-  expect([verdicts(), cluster.log(2).content]).toEqual([[], ["0:a@1"]]);
-});

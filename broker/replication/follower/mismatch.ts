@@ -12,8 +12,8 @@ import { type Cut, truncationPoint } from "./truncation.ts";
 
 /* What a follower does if its log is not a prefix of the leader's. */
 
-/** The leader's response. A leader of an older version sends no `claim`. */
-export type Mismatch = { readonly claim?: LeaderClaim } & (
+/** The leader's response. */
+export type Mismatch = { readonly claim: LeaderClaim } & (
   | { readonly outcome: "diverged"; readonly end: EpochEnd }
   | { readonly outcome: "restart"; readonly logStart: Offset; readonly deletedEpoch?: LeaderEpoch | undefined }
 );
@@ -62,7 +62,7 @@ export function conflictOf(
   const { log, row, highWatermark } = follower;
   const { claim } = mismatch;
   // The leader has deleted every offset that is committed here.
-  if (claim === undefined || (mismatch.outcome === "restart" && highWatermark < mismatch.logStart)) return null;
+  if (mismatch.outcome === "restart" && highWatermark < mismatch.logStart) return null;
   const { offset, isPrefixCommon } = truncationOf(follower, mismatch);
   const from = mismatch.outcome === "restart" ? offset : lowerOffset(offset, mismatch.end.endOffset);
   const first = higherOffset(from, historyStart(log));

@@ -147,13 +147,4 @@ describe("a leader with real followers", () => {
     await cluster.commit({ isr: [1, 2] as BrokerId[] });
     expect(second).toEqual([0]);
   });
-
-  test("sends no check to followers of the first 0.1.0 build, which would close the stream", async () => {
-    const cluster = await started();
-    for (const { ends } of cluster.streams) for (const end of ends) (end.features as Set<string>).clear();
-    const before = cluster.streams.length;
-    const outcome = ask(cluster);
-    await settle();
-    expect([outcome, cluster.streams.length]).toEqual([[0], before]);
-  });
 });

@@ -2,14 +2,12 @@ import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, offset } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
-import { FEATURES } from "#contract/features.ts";
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { TestCluster } from "../testing/test-cluster.ts";
 
 /** Broker 1 leads, and waits for the sync of one record. The fsync of broker `slow` returns at `finishSync`. */
-async function waiting({ slow, features = FEATURES }: { slow: number; features?: readonly string[] }) {
+async function waiting({ slow }: { slow: number }) {
   const cluster = new TestCluster([1, 2, 3], { minIsr: 2 });
-  cluster.streamFeatures = features;
   cluster.otherTopics.add(TRANSACTIONS_TOPIC);
   await cluster.start();
   await cluster.clock.advance(50);
@@ -45,10 +43,6 @@ describe("a wait for a sync", () => {
     const { cluster, codes } = await waiting({ slow: 3 });
     await cluster.elect(2, [1, 2, 3]);
     expect(codes).toEqual([kafkaErrors.NOT_LEADER_OR_FOLLOWER]);
-  });
-
-  test("does not include a follower of an older version", async () => {
-    expect((await waiting({ slow: 3, features: [] })).codes).toEqual([0]);
   });
 
   test.each([1, 2])("keeps a follower out of the ISR of leader %d until it has synced too", async (leader) => {

@@ -3,7 +3,6 @@ import { type BrokerEpoch, type BrokerId, type LeaderEpoch, type PartitionIndex,
 import { type Logger, silent } from "#base/logging.ts";
 import type { IsrProposal, ToController } from "#contract/control.ts";
 import { ABILITIES } from "#contract/abilities.ts";
-import { FEATURES } from "#contract/features.ts";
 import type { BrokerRow, DeletionRow, MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
 import type { ByteStream, Network } from "#ports/network.ts";
@@ -47,7 +46,6 @@ export class TestCluster {
   /** Of both sides of the streams that are opened from now on. */
   /** Every log conflict is resolved in favour of the leader, which is not asked. */
   leaderWinsConflicts = false;
-  streamFeatures = FEATURES;
   remoteTier: RemoteTier<Replica> | null = null;
   /** The field of the topic's row, by broker. */
   readonly tierings = new Map<number, TopicTiering>();
@@ -301,7 +299,6 @@ export class TestCluster {
           return { kind: "unreachable", reason: "refused" };
         }
         const [near, far] = streamPair();
-        for (const end of [near, far]) Object.assign(end, { features: new Set(this.streamFeatures) });
         this.streams.push({ from, to, ends: [near, far] });
         manager.acceptFollower(far);
         return { kind: "accepted", stream: near };

@@ -1,6 +1,5 @@
 import { afterEach, describe, expect, test } from "@jest/globals";
 import { type LeaderEpoch, offset } from "#base/ids.ts";
-import { FEATURES, TIERING_FEATURE } from "#contract/features.ts";
 import type { DiskStore } from "../testing/disk-store.ts";
 import { TIERING, TieredCluster } from "../testing/tiered-cluster.ts";
 
@@ -101,15 +100,6 @@ describe("a confirmed manifest", () => {
       [0, 0, 6, 6],
       [0, 0, 3, 6],
     ]);
-  });
-
-  test("is not sent to a follower without the feature", async () => {
-    world = new TieredCluster();
-    world.cluster.streamFeatures = FEATURES.filter((name) => name !== TIERING_FEATURE);
-    await world.start();
-    await world.produce(3);
-    await world.upload();
-    expect([world.bounds(2), world.cluster.streams.length]).toEqual([[0, 0, -1, 3], 2]);
   });
 
   test("moves the local log start to its cleaned end at once", async () => {

@@ -6,6 +6,7 @@ import * as frames from "./frames.ts";
 
 const topicId = "00112233445566778899aabbccddeeff" as TopicId;
 const big = (2 ** 52 + 3) as Offset;
+const claim = { completeFromEpoch: 2 as LeaderEpoch, logStart: 1 as Offset };
 const opened = { kind: "opened", handle: 7 } as const;
 const conversation: [frames.FromFollower | frames.FromLeader, Uint8Array[]][] = [
   with_(
@@ -30,9 +31,12 @@ const conversation: [frames.FromFollower | frames.FromLeader, Uint8Array[]][] = 
   [{ kind: "ended", handle: 7 }, [frames.encodeEnded(7)]],
   [{ kind: "ping" }, [frames.encodePing()]],
   with_({ ...opened, outcome: "aligned", highWatermark: big, logStart: 3 as Offset }, frames.encodeOpened),
-  with_({ ...opened, outcome: "diverged", end: { epoch: 3 as LeaderEpoch, endOffset: big } }, frames.encodeOpened),
-  with_({ ...opened, outcome: "restart", logStart: big }, frames.encodeOpened),
-  with_({ ...opened, outcome: "restart", logStart: big, deletedEpoch: 0 as LeaderEpoch }, frames.encodeOpened),
+  with_(
+    { ...opened, outcome: "diverged", end: { epoch: 3 as LeaderEpoch, endOffset: big }, claim },
+    frames.encodeOpened,
+  ),
+  with_({ ...opened, outcome: "restart", logStart: big, claim }, frames.encodeOpened),
+  with_({ ...opened, outcome: "restart", logStart: big, deletedEpoch: 0 as LeaderEpoch, claim }, frames.encodeOpened),
   with_({ ...opened, outcome: "refused" }, frames.encodeOpened),
   with_({ kind: "marks", handle: 7, highWatermark: big, logStart: 0 as Offset }, frames.encodeMarks),
   with_({ kind: "start", handle: 7, logStart: big }, frames.encodeStart),

@@ -100,13 +100,13 @@ export type OpenedFrame = {
   readonly handle: number;
 } & (
   | { readonly outcome: "aligned"; readonly highWatermark: Offset; readonly logStart: Offset }
-  | { readonly outcome: "diverged"; readonly end: EpochEnd; readonly claim?: LeaderClaim }
+  | { readonly outcome: "diverged"; readonly end: EpochEnd; readonly claim: LeaderClaim }
   | {
       readonly outcome: "restart";
       readonly logStart: Offset;
       /** Identifies the deleted records below `logStart`: see `LogTail.lastDeleted`. */
       readonly deletedEpoch?: LeaderEpoch | undefined;
-      readonly claim?: LeaderClaim;
+      readonly claim: LeaderClaim;
     }
   /** This broker does not lead the partition in that epoch. */
   | { readonly outcome: "refused" }
@@ -370,10 +370,6 @@ export class FrameReader {
     return this.raw(this.#end - this.#at);
   }
 
-  get isAtEnd(): boolean {
-    return this.#at === this.#end;
-  }
-
   end(): void {
     if (this.#at !== this.#end) throw new RangeError("the frame is too long");
   }
@@ -472,11 +468,11 @@ function decodeOpened(reader: FrameReader): OpenedFrame {
         handle,
         outcome: "diverged",
         end: { epoch: first as LeaderEpoch, endOffset: second as Offset },
-        ...decodeClaim(reader),
+        claim: decodeClaim(reader),
       };
     case Outcome.restart: {
       const deleted = first > 0 ? { deletedEpoch: (first - 1) as LeaderEpoch } : {};
-      return { kind, handle, outcome: "restart", logStart: second as Offset, ...deleted, ...decodeClaim(reader) };
+      return { kind, handle, outcome: "restart", logStart: second as Offset, ...deleted, claim: decodeClaim(reader) };
     }
     case Outcome.refused:
       return { kind, handle, outcome: "refused" };
@@ -485,9 +481,8 @@ function decodeOpened(reader: FrameReader): OpenedFrame {
   }
 }
 
-function decodeClaim(reader: FrameReader): { claim?: LeaderClaim } {
-  if (reader.isAtEnd) return {};
-  return { claim: { completeFromEpoch: reader.long(-1) as LeaderEpoch, logStart: reader.long(0) as Offset } };
+function decodeClaim(reader: FrameReader): LeaderClaim {
+  return { completeFromEpoch: reader.long(-1) as LeaderEpoch, logStart: reader.long(0) as Offset };
 }
 
 function topicIdBytes(id: TopicId): Uint8Array {

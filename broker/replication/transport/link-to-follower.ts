@@ -5,7 +5,6 @@ import { type BrokerId, type Offset, type PartitionIndex, type TopicId, NO_OFFSE
 import type { Logger } from "#base/logging.ts";
 import { writeAndRelease } from "#base/memory-pool.ts";
 import { type Lease, releaseAll } from "#base/slab-pool.ts";
-import { DAMAGE_FEATURE, LEADER_CHECK_FEATURE, SYNC_FEATURE, TIERING_FEATURE } from "#contract/features.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { baseOffsetOf } from "#protocol/records/record-batch.ts";
 import type { Alignment } from "../leader/alignment.ts";
@@ -165,23 +164,18 @@ export class LinkToFollower {
 
   sendRemote(channel: Channel): void {
     const { log, highWatermark, start } = channel.replica;
-    if (log.remote === null || this.#isClosed || !channel.isLive || !this.#stream.features.has(TIERING_FEATURE)) return;
+    if (log.remote === null || this.#isClosed || !channel.isLive) return;
     this.#write(encodeRemote({ handle: channel.frame.handle, highWatermark, logStart: start.propagated }, log.remote));
   }
 
-  /** A follower of the first 0.1.0 build does not support leader checks: the leader assumes that it still follows. */
   sendCheck(channel: Channel, question: number): void {
     if (this.#isClosed || !channel.isLive) return;
-    const { handle } = channel.frame;
-    if (this.#stream.features.has(LEADER_CHECK_FEATURE)) this.#write(encodeCheck({ handle, question }));
-    else this.#host.clock.soon(() => this.#onChecked({ kind: "checked", handle, question }));
+    this.#write(encodeCheck({ handle: channel.frame.handle, question }));
   }
 
-  /** A follower of an older version cannot sync on request, so nothing waits for it. */
   sendSync(channel: Channel, end: Offset): void {
-    channel.isSyncing = this.#stream.features.has(SYNC_FEATURE);
-    if (channel.isSyncing) this.#write(encodeSync({ kind: "sync", handle: channel.frame.handle, end }));
-    else channel.syncedEnd = end;
+    channel.isSyncing = true;
+    this.#write(encodeSync({ kind: "sync", handle: channel.frame.handle, end }));
   }
 
   sendEnded(channel: Channel): void {
@@ -254,7 +248,7 @@ export class LinkToFollower {
     channel.isAligned = alignment.kind === "aligned";
     this.#channels.set(handle, channel);
     this.#newest.set(replica, channel);
-    this.#write(encodeOpened(answerOf(channel, alignment, this.#stream.features)));
+    this.#write(encodeOpened(answerOf(channel, alignment)));
     if (!channel.isAligned) return;
     if (skipsRemoteRecords(replica, this.follower, frame)) void this.#sendRestartPoint(channel);
     else this.sendRemote(channel);
@@ -267,7 +261,7 @@ export class LinkToFollower {
   /** Without a restart point, the follower copies the records if this broker has them, and otherwise asks again. */
   async #sendRestartPoint(channel: Channel): Promise<void> {
     const { replica, frame } = channel;
-    const isWanted = (): boolean => channel.isLive && this.#stream.features.has(TIERING_FEATURE);
+    const isWanted = (): boolean => channel.isLive;
     channel.isReading = true;
     channel.leadership?.setPaused(this.follower, channel, { isPaused: true });
     this.#restartPoints ??= new RestartPoints(this.#host);
@@ -540,20 +534,20 @@ export class LinkToFollower {
 const diskReadBytesOf = ({ paced }: Channel): number =>
   paced === null || paced.creditBytes >= DISK_READ_BYTES ? DISK_READ_BYTES : PACED_FRAME_BYTES;
 
-function answerOf(channel: Channel, alignment: Alignment, features: ReadonlySet<string>): OpenedFrame {
+function answerOf(channel: Channel, alignment: Alignment): OpenedFrame {
   const { handle } = channel.frame;
   const { highWatermark, start } = channel.replica;
   const { completeFromEpoch } = channel.replica.completeness;
-  const claimed = features.has(DAMAGE_FEATURE) ? { claim: { completeFromEpoch, logStart: start.propagated } } : {};
+  const claim = { completeFromEpoch, logStart: start.propagated };
   switch (alignment.kind) {
     case "aligned":
       channel.sentMark = highWatermark;
       return { kind: "opened", handle, outcome: "aligned", highWatermark, logStart: start.propagated };
     case "diverged":
-      return { kind: "opened", handle, outcome: "diverged", end: alignment.end, ...claimed };
+      return { kind: "opened", handle, outcome: "diverged", end: alignment.end, claim };
     case "restart": {
       const deletedEpoch = deletedEpochBelow(start.lastDeleted, alignment.copyStart);
-      return { kind: "opened", handle, outcome: "restart", logStart: alignment.copyStart, deletedEpoch, ...claimed };
+      return { kind: "opened", handle, outcome: "restart", logStart: alignment.copyStart, deletedEpoch, claim };
     }
   }
 }

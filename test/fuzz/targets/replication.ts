@@ -34,8 +34,8 @@ const FRAMES: Readonly<Record<keyof typeof frames.FrameKind, Encoded>> = {
   opened: [
     frames.encodeOpened,
     { outcome: "aligned", ...marks },
-    { outcome: "diverged", handle, end: { epoch: 1, endOffset: 30 } },
-    { outcome: "restart", handle, logStart: 20 },
+    { outcome: "diverged", handle, end: { epoch: 1, endOffset: 30 }, claim: { completeFromEpoch: 1, logStart: 0 } },
+    { outcome: "restart", handle, logStart: 20, claim: { completeFromEpoch: -1, logStart: 20 } },
     { outcome: "refused", handle },
   ],
   data: [(frame) => Buffer.concat([frames.encodeDataHeader(frame, batches.length), batches]), { ...marks, batches }],

@@ -1,6 +1,6 @@
 import { type Lease, leaseOf, releaseAll } from "#base/slab-pool.ts";
 import type { ReadPlanner } from "#base/slab-receiver.ts";
-import { EVENTS_FEATURE, FEATURES } from "#contract/features.ts";
+import { FEATURES } from "#contract/features.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { PlannedReads } from "#ports/testing/planned-reads.ts";
 import type { SeededRandom } from "../../harness/random.ts";
@@ -12,10 +12,11 @@ const WINDOW_BYTES = 128 * 1024;
 const SEGMENT_BYTES_MAX = 16 * 1024;
 
 /**
- * The controller computes cluster events, but does not send them. No decision depends on them, and their bytes would
- * change the schedule of every recorded seed.
+ * Cluster events are not delivered. No decision depends on them, and their bytes would change the schedule of every
+ * recorded seed. The controller writes them in chunks of their own.
  */
-const SIMULATED_FEATURES = FEATURES.filter((feature) => feature !== EVENTS_FEATURE);
+const EVENT_START = Buffer.from('{"type":"clusterEvent"');
+const LINE_FEED = 10;
 
 /** What streams need of the network they run over. */
 export interface Wire {
@@ -47,7 +48,7 @@ export type Tap = (bytes: Uint8Array) => void;
 /** One end of a connection. What it writes arrives at the other end late, in other pieces, in order, or never. */
 export class StreamHalf implements ByteStream {
   readonly remote: string;
-  readonly features = new Set(SIMULATED_FEATURES);
+  readonly features = new Set(FEATURES);
   readonly host: number;
   readonly owner: Owner;
   onData: (chunk: Uint8Array) => void = () => {};
@@ -68,6 +69,7 @@ export class StreamHalf implements ByteStream {
   #lastAtUs = 0;
   #isArriving = false;
   #mustDrain = false;
+  #isInEvent = false;
   #isReadPaused = false;
   #isEnded = false;
   #isClosed = false;
@@ -110,6 +112,10 @@ export class StreamHalf implements ByteStream {
 
   write(chunk: Uint8Array): void {
     if (this.#isEnded || this.#isClosed || chunk.length === 0) return;
+    if (this.#isInEvent || EVENT_START.every((byte, at) => chunk[at] === byte)) {
+      this.#isInEvent = chunk.at(-1) !== LINE_FEED;
+      return;
+    }
     if (this.#written.length === 0) this.#wire.flushAtTurnEnd(this);
     this.#written.push(chunk);
     const lease = leaseOf(chunk);
