@@ -54,7 +54,7 @@ interface Failure {
 
 type Listings = Readonly<Record<"source" | "target", Listing>>;
 
-const NO_GROUP: TargetGroup = { storesMarks: true, hasMoved: false, offsets: [] };
+const NO_GROUP: TargetGroup = { hasMoved: false, offsets: [] };
 const NOTHING: ReadGroups = {
   readings: [],
   unreadable: [],

@@ -1,11 +1,9 @@
-import { expect, jest, test } from "@jest/globals";
+import { expect, test } from "@jest/globals";
 import { NO_TOPIC_ID } from "#base/ids.ts";
 import type { MirroredTopic } from "../../client/admin/mirror-status.ts";
-import type { Connection } from "../../client/network/connection.ts";
 import { drainedTopic } from "../testing/drained-topic.ts";
 import { hasFinalEnds, waitsForGroup } from "./group-copier.ts";
 import { isCopied } from "./logs.ts";
-import { unmarkedCommits } from "./offset-requests.ts";
 
 const topic = (...highWatermarks: number[]): MirroredTopic => {
   const partitions = highWatermarks.map((highWatermark) => ({ highWatermark, logEnd: 9 }));
@@ -26,11 +24,4 @@ test("the last copy waits for an unavailable group, unless the process or every 
 test("the offsets of a stalled topic are copied only if it has an id in the source", () => {
   const stalled = (sourceTopicId: string) => ({ mirror: { state: "copying", sourceTopicId, stall: {} } });
   expect(([stalled("a"), stalled(NO_TOPIC_ID)] as unknown as MirroredTopic[]).map(isCopied)).toEqual([true, false]);
-});
-
-test("a copy for a 0.4.0 coordinator is not sent to an upgraded one", async () => {
-  const upgraded = { supports: () => true, send: jest.fn() };
-  const request = unmarkedCommits(new Map([["g", { isShareGroup: false, offsets: [] }]]));
-  expect(await request(upgraded as unknown as Connection, ["g"])).toEqual([["g", expect.any(Error)]]);
-  expect(upgraded.send).not.toHaveBeenCalled();
 });

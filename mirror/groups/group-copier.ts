@@ -9,10 +9,9 @@ import { Coordinators, isTransient } from "./coordinators.ts";
 import { activeIssue, asExpected, rejectedIssue } from "./group-issues.ts";
 import type { GroupClusters } from "./logs.ts";
 import type { GroupPlan } from "./offset-plan.ts";
-import { type GroupCommit, markedCommits, unmarkedCommits } from "./offset-requests.ts";
+import { type GroupCommit, markedCommits } from "./offset-requests.ts";
 
-type CopierContext = GroupClusters &
-  Pick<MirrorContext, "logger"> & { readonly report: Pick<MirrorContext["report"], "replace"> };
+type CopierContext = GroupClusters & { readonly report: Pick<MirrorContext["report"], "replace"> };
 
 /** A client or another mirror process has changed the group since it was read. The next round sees how. */
 const OVERTAKEN = ["INVALID_UPDATE_VERSION", "NON_EMPTY_GROUP", "UNKNOWN_MEMBER_ID"];
@@ -86,18 +85,10 @@ export class GroupCopier {
 
   /** Returns the failures by group. */
   async #commit(plans: readonly GroupPlan[]): Promise<Map<string, Error>> {
-    const { target, logger } = this.#context;
     const commits = new Map<string, GroupCommit>(
       plans.map(({ id, kind, writes }) => [id, { isShareGroup: kind === "share", offsets: writes }]),
     );
-    const idsWith = (storesMarks: boolean): string[] =>
-      plans.filter(({ reading }) => reading.target.storesMarks === storesMarks).map(({ id }) => id);
-    if (idsWith(false).length > 0) logger.warn("resets of groups are not copied to 0.4.0 brokers; upgrade the target");
-    const coordinators = new Coordinators(target);
-    const results = [
-      ...(await coordinators.ask(idsWith(true), markedCommits(commits))),
-      ...(await coordinators.ask(idsWith(false), unmarkedCommits(commits))),
-    ];
-    return new Map(results.flatMap(([id, result]) => (Error.isError(result) ? [[id, result] as const] : [])));
+    const results = await new Coordinators(this.#context.target).ask([...commits.keys()], markedCommits(commits));
+    return new Map(results.entries().flatMap(([id, result]) => (Error.isError(result) ? [[id, result] as const] : [])));
   }
 }

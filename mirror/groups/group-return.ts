@@ -68,7 +68,6 @@ function returnOf(plan: GroupPlan, topics: readonly SourcedTopic[], ends: Readon
   if (hasSourceMembers || hasTargetMembers) {
     throw rejection(id, `it has members in the ${hasTargetMembers ? "target" : "source"}; stop its consumers first`);
   }
-  if (!reading.target.storesMarks) throw rejection(id, "its coordinator runs version 0.4.0; upgrade the target first");
   if (state === "followed") return { id, offsets, commit: null };
   const isShareGroup = kind === "share";
   if ((reading.inTarget?.kind === "share") !== isShareGroup) {

@@ -27,7 +27,7 @@ const copy = (offset: bigint): TargetOffset => ({ ...at(offset), mark: { hasMove
 const moved = (offset: bigint, copiedOffset: bigint) => ({ ...at(offset), mark: { hasMoved: true, copiedOffset } });
 
 function planOf(source: bigint | null, stored: TargetOffset | null, more: Partial<GroupReading> = {}): GroupPlan {
-  const target = { storesMarks: true, hasMoved: false, offsets: stored === null ? [] : [stored] };
+  const target = { hasMoved: false, offsets: stored === null ? [] : [stored] };
   const reading = { id: "g", inSource: EMPTY, inTarget: EMPTY, source: source === null ? [] : [at(source)], target };
   return planGroup({ ...reading, ...more }, LOGS);
 }
@@ -104,7 +104,7 @@ test("a commit for one promoted topic does not hide the deleted offsets of anoth
     { ...moved(50n, 20n), topic: "a" },
     { ...copy(20n), topic: "b" },
   ];
-  const plan = planOf(null, null, { target: { storesMarks: true, hasMoved: false, offsets } });
+  const plan = planOf(null, null, { target: { hasMoved: false, offsets } });
   expect(plan.issues).toMatchObject([{ reason: "SourceOffsetsDeleted", topic: "b" }]);
   const compared = { groups: [plan], issues: [], transientIssues: [], plans: [], topics: [] };
   expect(() => awaitedFor("g", compared)).toThrow("has no offsets in the source");

@@ -17,8 +17,6 @@ export interface TargetOffset extends Committed {
 }
 
 export interface TargetGroup {
-  /** False if the coordinator runs version 0.4.0. */
-  readonly storesMarks: boolean;
   readonly hasMoved: boolean;
   readonly offsets: readonly TargetOffset[];
 }
@@ -116,7 +114,7 @@ export function planGroup(reading: GroupReading, logs: Logs): GroupPlan {
     ...unchanged,
     state: "followed",
     pending: followed.filter(({ isEqual }) => !isEqual).map(pairOf),
-    writes: followed.flatMap((row) => writeOf(row, logs, { isShare, storesMarks: target.storesMarks }) ?? []),
+    writes: followed.flatMap((row) => writeOf(row, logs, { isShare }) ?? []),
     issues: [...followedIssues(reading, unmoved), ...lateIssues(promoted)],
   };
 }
@@ -160,7 +158,7 @@ function hasLateCommit({ source, target, wanted, stored }: Row, inSource: Listed
   return inSource?.kind === "share" ? wanted > copiedOffset : wanted !== copiedOffset;
 }
 
-function writeOf(row: Row, logs: Logs, group: { isShare: boolean; storesMarks: boolean }): OffsetWrite | null {
+function writeOf(row: Row, logs: Logs, group: { isShare: boolean }): OffsetWrite | null {
   const { topic, partition, wanted, metadata, stored, isCopy } = row;
   const log = logs.target.get(topicPartitionKey(row));
   if (log === undefined) return null;
@@ -169,7 +167,7 @@ function writeOf(row: Row, logs: Logs, group: { isShare: boolean; storesMarks: b
   const offset = lower(wanted, BigInt(Math.max(log.highWatermark, Math.min(Number(current), log.logEnd))));
   if (offset < current && !isCopy) return null;
   // An equal offset is written for its mark. That would discard a share group's acknowledgements.
-  const needsMark = !isCopy && group.storesMarks && !group.isShare;
+  const needsMark = !isCopy && !group.isShare;
   if (offset === current && metadata === (stored?.metadata ?? "") && !needsMark) return null;
   assert(stored?.mark?.hasMoved !== true, "the mirror never changes a group that has moved");
   const expectedOffset = expectedOffsetOf(stored, group.isShare);

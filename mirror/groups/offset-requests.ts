@@ -78,12 +78,6 @@ export const shareOffsets =
 export const markedOffsets =
   (topics: Topics): GroupRequest<TargetGroup> =>
   async (to, groupIds) => {
-    if (!to.supports(describeMirroredGroups)) {
-      return (await consumerOffsets(topics)(to, groupIds)).map(([id, offsets]) => [
-        id,
-        Error.isError(offsets) ? offsets : { storesMarks: false, hasMoved: false, offsets },
-      ]);
-    }
     const { groups } = await to.send(describeMirroredGroups, { groupIds });
     return groups.map(({ groupId, errorCode, hasMoved, offsets: all }) => {
       const offsets = all
@@ -93,7 +87,7 @@ export const markedOffsets =
           offset: BigInt(one.offset),
           ...(mark && { mark: { hasMoved: mark.hasMoved, copiedOffset: BigInt(mark.copiedOffset) } }),
         }));
-      return [groupId, errorCode === 0 ? { storesMarks: true, hasMoved, offsets } : new KafkaError(errorCode)];
+      return [groupId, errorCode === 0 ? { hasMoved, offsets } : new KafkaError(errorCode)];
     });
   };
 
@@ -117,19 +111,9 @@ async function commitPlainly(to: Connection, groupId: string, commit: GroupCommi
   throwIfError(await to.send(alterShareGroupOffsets, { groupId, topics }));
 }
 
-/** The results for groups whose coordinator has changed to a broker of another version since they were read. */
-const outdated = (ids: readonly string[]): Results<void> => allFailed(ids, kafkaErrors.INVALID_UPDATE_VERSION);
-
-/** Copies to a 0.4.0 coordinator. A newer one would take the commit for a client's, and mark the group as moved. */
-export const unmarkedCommits =
-  (commits: ReadonlyMap<string, GroupCommit>): GroupRequest<void> =>
-  async (to, ids) =>
-    to.supports(commitMirroredOffsets) ? outdated(ids) : plainCommits(commits)(to, ids);
-
 export const markedCommits =
   (commits: ReadonlyMap<string, GroupCommit>, { isReturn = false } = {}): GroupRequest<void> =>
   async (to, ids) => {
-    if (!to.supports(commitMirroredOffsets)) return outdated(ids);
     const all = ids.map((groupId) => {
       const offsets = commits.get(groupId)!.offsets.map(({ topicId, partition, metadata, offset, expectedOffset }) => {
         return { topicId, partition, metadata, offset: int64Of(offset), expectedOffset: int64Of(expectedOffset) };

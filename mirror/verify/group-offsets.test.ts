@@ -40,7 +40,7 @@ test.each<[string, TargetOffset[], TargetOffset[], string[], string, string]>([
   ["runs in the source without commits", [], [], ["t"], "GroupActiveInSource", ACTIVE],
   ["runs in both clusters", [at(20n)], [moved()], ["t"], ACTIVE, ACTIVE],
 ])("a group that %s is judged before and after the promotion", (_, source, offsets, consumed, ...expected) => {
-  const target = { storesMarks: true, hasMoved: false, offsets };
+  const target = { hasMoved: false, offsets };
   const reading = { id: "g", inSource: LISTED, inTarget: LISTED, source, target };
   const results = [false, true].map((isPromoted) => {
     const { differences, pending } = judgeGroup(reading, logsOf(isPromoted), consumed);

@@ -1,5 +1,4 @@
 import { afterAll, afterEach, beforeAll, expect, jest, test } from "@jest/globals";
-import { silent } from "#base/logging.ts";
 import type { MirrorIssue } from "#contract/mirror-report.ts";
 import { joinGroup } from "#protocol/apis/11-join-group.ts";
 import { listGroups } from "#protocol/apis/16-list-groups.ts";
@@ -52,7 +51,7 @@ async function copy(pattern: string, closing = ["orders"]): Promise<string[]> {
   let reasons: string[] = [];
   const replace = (_: string, issues: readonly MirrorIssue[]): void => void (reasons = issues.map((one) => one.reason));
   const settings = { topics: ["*"], groups: [pattern] };
-  await new GroupCopier({ ...clusters, settings, logger: silent, report: { replace } }).copy(new Set(closing));
+  await new GroupCopier({ ...clusters, settings, report: { replace } }).copy(new Set(closing));
   return reasons;
 }
 

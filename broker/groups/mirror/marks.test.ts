@@ -8,8 +8,7 @@ const COPY = at(5, { mark: { hasMoved: false, copiedOffset: 5 } });
 const MOVED = { hasMoved: true, copiedOffset: 5 };
 
 test("a commit has a mark only if its topic is mirrored, or was promoted with one", () => {
-  const markOver = (stored: CommittedOffset) =>
-    markedCommit(at(7), { stored, isMirrored: false, mayBeCopy: true }).mark;
+  const markOver = (stored: CommittedOffset) => markedCommit(at(7), { stored, isMirrored: false }).mark;
   expect([at(5), COPY, at(5, { mark: MOVED, topicId: "deleted" })].map(markOver)).toEqual([
     undefined,
     MOVED,
@@ -17,9 +16,8 @@ test("a commit has a mark only if its topic is mirrored, or was promoted with on
   ]);
 });
 
-test("a commit that may be a 0.4.0 mirror's moves a group only if it replaces a marked offset", () => {
-  const markOf = (value: CommittedOffset, stored?: CommittedOffset) =>
-    markedCommit(value, { stored, isMirrored: true, mayBeCopy: true }).mark;
-  expect([markOf(at(7)), markOf(at(7), at(5)), markOf(at(7), COPY)]).toEqual([undefined, undefined, MOVED]);
-  expect(markOf(at(7, { leaderEpoch: 0 }))).toEqual({ hasMoved: true, copiedOffset: -1 });
+test("a commit to a mirrored topic moves the group, and keeps the last copied offset", () => {
+  const markOver = (stored?: CommittedOffset) => markedCommit(at(7), { stored, isMirrored: true }).mark;
+  const withoutCopy = { hasMoved: true, copiedOffset: -1 };
+  expect([undefined, at(5), COPY].map(markOver)).toEqual([withoutCopy, withoutCopy, MOVED]);
 });

@@ -11,14 +11,10 @@ interface ClientCommit {
   /** The offset that the commit replaces. */
   readonly stored: CommittedOffset | undefined;
   readonly isMirrored: boolean;
-  /** The request looks like one of a 0.4.0 mirror, which copies offsets with OffsetCommit. */
-  readonly mayBeCopy: boolean;
 }
 
 /** What is stored for an offset of OffsetCommit or TxnOffsetCommit. */
-export function markedCommit(value: CommittedOffset, { stored, isMirrored, mayBeCopy }: ClientCommit): CommittedOffset {
+export function markedCommit(value: CommittedOffset, { stored, isMirrored }: ClientCommit): CommittedOffset {
   const before = stored?.topicId === value.topicId ? stored : undefined;
-  if (before?.mark) return asMoved(value, before);
-  // A 0.4.0 mirror sends no leader epoch.
-  return !isMirrored || (mayBeCopy && value.leaderEpoch < 0) ? value : asMoved(value, before);
+  return isMirrored || before?.mark ? asMoved(value, before) : value;
 }

@@ -70,9 +70,9 @@ export class MirroredGroups {
     this.#ports.clock.soon(() => this.#storeMarks(id));
   }
 
-  /** A client resets a share group. Without a mark, that client may be a 0.4.0 mirror. */
+  /** A client resets a share group. */
   onShareReset(id: string): void {
-    if (this.#groups.find(id)?.kind === "share" && this.#mirroredOffsets(id).length > 0) this.markMoved(id);
+    if (this.#groups.find(id)?.kind === "share") this.markMoved(id);
   }
 
   /** Checks and appends in one step, so that no join or commit of a client comes in between. */

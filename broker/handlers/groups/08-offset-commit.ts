@@ -16,8 +16,6 @@ import { type Call, handler, NO_LISTENER } from "../handler.ts";
 
 const BY_ID_SINCE = 10;
 const MEMBER_EPOCH_SINCE = 9;
-/** The default client id of a 0.4.0 mirror. */
-const MIRROR_CLIENT_ID = "tidemark";
 
 function commit(request: OffsetCommitRequest, call: Call<OffsetCommitResponse>, broker: BrokerContext): void {
   const { groupId, memberId, groupInstanceId: instanceId, generationIdOrMemberEpoch: generationId, topics } = request;
@@ -31,7 +29,6 @@ function commit(request: OffsetCommitRequest, call: Call<OffsetCommitResponse>, 
     groupId,
     isById: version >= BY_ID_SINCE,
     offsets: found.partition.offsets(groupId),
-    mayBeCopy: generationId < 0 && call.header.clientId === MIRROR_CLIENT_ID,
   });
   const done = (errorCode: number): void => call.answer({ throttleTimeMs: 0, topics: answers(errorCode) });
   // Only brokers retry on behalf of others, and a client must not fill the fence.

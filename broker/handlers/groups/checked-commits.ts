@@ -34,8 +34,6 @@ interface CommitContext {
   readonly isById: boolean;
   /** The group's current offsets, whose mirror marks the new ones continue. */
   readonly offsets?: CommittedOffsets | undefined;
-  /** The request looks like one of a 0.4.0 mirror. */
-  readonly mayBeCopy?: boolean;
 }
 
 export interface CheckedCommits {
@@ -59,7 +57,7 @@ const RECORD_BYTES_MAX = 94;
  */
 export function checkCommits(purpose: Purpose, topics: readonly AskedTopic[], of: CommitContext): CheckedCommits {
   const { broker } = purpose;
-  const { offsets, mayBeCopy = false } = of;
+  const { offsets } = of;
   // If a partition is listed several times, its last offset takes precedence.
   const lastCommits = new Map<string, Commit>();
   const nowMs = broker.clock.now();
@@ -70,7 +68,7 @@ export function checkCommits(purpose: Purpose, topics: readonly AskedTopic[], of
       if (errorCode === 0) {
         const commit = commitOf(target.topic!, partition, nowMs);
         const isMirrored = target.topic!.mirror !== undefined;
-        commit.value = markedCommit(commit.value, { stored: offsets?.get(commit), isMirrored, mayBeCopy });
+        commit.value = markedCommit(commit.value, { stored: offsets?.get(commit), isMirrored });
         lastCommits.set(`${commit.topic} ${commit.partition}`, commit);
       }
       return { partitionIndex: partition.partitionIndex, errorCode };
