@@ -56,7 +56,7 @@ export class PromotionChecks {
     await this.#links.sender.step();
     if (settings.shard.count === 1) return report.issues;
     // Another shard may have stalled a topic.
-    const all = (await queryReports(target, { kind: "describe" }))?.report?.issues ?? [];
+    const all = (await queryReports(target, { kind: "describe" })).report?.issues ?? [];
     return [...report.issues, ...all.filter(({ kind, name }) => kind === "topic" && matchesAny(settings.topics, name))];
   }
 
@@ -64,7 +64,7 @@ export class PromotionChecks {
   async #checkRequested(): Promise<void> {
     const { target, settings, clock } = this.#context;
     const { mirrorId } = this.#links.sender;
-    const checks = (await queryReports(target, { kind: "listChecks", mirrorId }))?.checks ?? [];
+    const checks = (await queryReports(target, { kind: "listChecks", mirrorId })).checks ?? [];
     const startMs = clock.monotonic();
     let issues: MirrorIssue[] = [];
     let failure: MirrorIssue | null = null;

@@ -73,8 +73,7 @@ export function operatorOptions(env: NodeJS.ProcessEnv): OperatorOptions {
     watchNamespaces: (env["WATCH_NAMESPACES"] ?? "")
       .split(",")
       .flatMap((name) => (name.trim() === "" ? [] : [name.trim()])),
-    // Manifests that were written for 0.1.0 do not set it.
-    image: env["OPERATOR_IMAGE"] || need("BROKER_IMAGE"),
+    image: need("OPERATOR_IMAGE"),
     brokerImage: need("BROKER_IMAGE"),
     brokerUser,
     clusterSecurity,

@@ -1,4 +1,4 @@
-import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { TidemarkError } from "#base/errors.ts";
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import type { AdminClient } from "../../client/admin/admin-client.ts";
 import { changeBackup } from "../../client/admin/backup-requests.ts";
@@ -24,9 +24,6 @@ const INTERNAL_EFFECTS: ReadonlyMap<string, string> = new Map([
   [TRANSACTIONS_TOPIC, "resuming deletes transactional ids that are unused for transactional.id.expiration.ms"],
 ]);
 
-/** How brokers of 0.2.0 reject a preview. */
-const NO_PREVIEW = "only a restore can be validated";
-
 /** Null if nothing is deleted now. */
 function effectOf(preview: RetentionPreview | UnknownRetention): string | null {
   if ("error" in preview) return `cannot tell what resuming deletes: ${preview.error}`;
@@ -43,16 +40,8 @@ export const resumeRetention = (topic: string | undefined, options: ResumeOption
 
 async function resume(client: AdminClient, topic: string | undefined, options: ResumeOptions): Promise<void> {
   const request = { operation: "resumeRetention", topic } as const;
-  const dryRun = async () => {
-    const { topics } = await changeBackup(client, { ...request, validateOnly: true });
-    return { paused: topics, retention: await previewRetention(client, { topics, nowMs: Date.now() }) };
-  };
-  const { paused, retention } = await dryRun().catch((error: unknown) => {
-    if (!isTidemarkError(error) || error.message !== NO_PREVIEW) throw error;
-    const problem = "the brokers' version does not support a preview";
-    if (options.dryRun === true) throw new TidemarkError("REFUSED", `${problem}; upgrade them first`);
-    return { paused: [], retention: [{ topic: topic ?? "all topics", error: problem }] };
-  });
+  const { topics: paused } = await changeBackup(client, { ...request, validateOnly: true });
+  const retention = await previewRetention(client, { topics: paused, nowMs: Date.now() });
   const effects = new Map(retention.map((preview) => [preview.topic, effectOf(preview)]));
   const show = (topics: readonly string[], says: (name: string) => string): void => {
     const none = `retention is not paused for ${topic ?? "any topic"}`;

@@ -27,8 +27,6 @@ export async function controllerStatus({ url, ...shown }: ControllerAt): Promise
 /** Null when no controller answers there. */
 export async function controllerStanding({ url, ...shown }: ControllerAt): Promise<ControllerStanding | null> {
   const answer = await requestJson(`${url}/v1/standing`, { timeoutMs: STANDING_TIMEOUT_MS, ...shown });
-  // `tidemark up` may have taken over the controller of an earlier release.
-  if (answer?.status === 404) return controllerStatus({ url, ...shown });
   return answer?.status === 200 ? (answer.body as ControllerStanding) : null;
 }
 
@@ -64,7 +62,7 @@ export async function incarnationAt(url: string, timeoutMs: number): Promise<str
   return isKnown ? incarnation : null;
 }
 
-/** False if the controller does not respond, or is too old. */
+/** False if the controller does not respond. */
 export async function sendMoveSettings({ url, ...shown }: ControllerAt, body: MoveSettings): Promise<boolean> {
   return (
     (await requestJson(url + MOVE_SETTINGS_PATH, { timeoutMs: STANDING_TIMEOUT_MS, ...shown, body }))?.status === 200

@@ -1,4 +1,3 @@
-import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { type CombinedReport, NO_REPORT } from "#contract/mirror-report.ts";
 import type { ReportQuery, ReportResponse } from "#contract/mirror-report-requests.ts";
@@ -12,24 +11,22 @@ const TIMEOUT_MS = 2000;
 /** While the controller is down, a request would delay others on the same connection. */
 const LANE = "controller";
 
-/** Null if the broker or the controller has version 0.4.0. */
-async function send(broker: Connection, query: ReportQuery): Promise<ReportResponse | null> {
-  if (!broker.supports(mirrorReports)) return null;
+async function send(broker: Connection, query: ReportQuery): Promise<ReportResponse> {
   const request = { query: Buffer.from(JSON.stringify(query)), timeoutMs: TIMEOUT_MS };
   const { errorCode, errorMessage, result } = await broker.send(mirrorReports, request);
-  if (errorCode === kafkaErrors.UNSUPPORTED_VERSION) return null;
   throwIfError({ errorCode, errorMessage });
   return JSON.parse(new TextDecoder().decode(result)) as ReportResponse;
 }
 
-/** Returns null if the cluster does not support reports. @throws TidemarkError */
-export const queryReports = (client: AdminClient, query: ReportQuery): Promise<ReportResponse | null> =>
+/** @throws TidemarkError */
+export const queryReports = (client: AdminClient, query: ReportQuery): Promise<ReportResponse> =>
   client.call((kafka) => kafka.withRetries(async () => send(await kafka.anyConnection(mirrorReports, LANE), query)));
 
 export const UNAVAILABLE_REPORT: CombinedReport = { ...NO_REPORT, state: "unavailable" };
 
+/** Apache Kafka has no reports. */
 export const readReport = async (broker: Connection): Promise<CombinedReport> =>
-  (await send(broker, { kind: "describe" }))?.report ?? { ...NO_REPORT, state: "unsupported" };
+  broker.supports(mirrorReports) ? ((await send(broker, { kind: "describe" })).report ?? NO_REPORT) : NO_REPORT;
 
 /** Makes one attempt, and returns a failure as the report's state, so that a status works without the controller. */
 export const mirrorReport = (client: AdminClient): Promise<CombinedReport> =>

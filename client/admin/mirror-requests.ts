@@ -11,7 +11,6 @@ import {
 import { entriesMaxOf } from "#protocol/request-limits.ts";
 import { throwIfError } from "../errors.ts";
 import { ADMIN_TIMEOUT_MS, type AdminClient } from "./admin-client.ts";
-import { queryReports } from "./mirror-reports.ts";
 import { type MirroredTopic, mirrorStatus } from "./mirror-status.ts";
 
 /*
@@ -98,7 +97,7 @@ export function mirrorTopics(client: AdminClient, topics: readonly SourceTopic[]
   );
 }
 
-/** Removes recoverable failures, and skips topics that were deleted. Version 0.4.0 accepts this without effect. */
+/** Removes recoverable failures, and skips topics that were deleted. */
 export async function resumeMirrors(client: AdminClient, topics: readonly MirroredTopic[]): Promise<void> {
   const ids = new Set(topics.map(({ topicId }) => topicId));
   const rows =
@@ -130,9 +129,9 @@ export const failMirrors = (
   failures: readonly (MirrorFailure & { readonly topicId: TopicId })[],
 ): Outcomes => withinEntryLimit(failures, (part) => alter(client, "fail", { failures: part }));
 
-/** Stores stalls, gaps and accepted issues. Returns no outcomes if the cluster has version 0.4.0. */
+/** Stores stalls, gaps and accepted issues. */
 export async function annotateMirrors(client: AdminClient, topics: readonly MirrorAnnotation[]): Outcomes {
-  if (topics.length === 0 || (await queryReports(client, { kind: "describe" })) === null) return [];
+  if (topics.length === 0) return [];
   const annotations = topics.map((topic) => JSON.stringify(topic));
   return withinEntryLimit(annotations, (part) => alter(client, "annotate", { annotations: part }));
 }

@@ -128,8 +128,8 @@ export type ReportState = (typeof REPORT_STATES)[number];
 
 /** The reports of all mirror processes. */
 export interface CombinedReport extends IssueList {
-  /** Only clients use `unavailable` (the controller does not respond) and `unsupported` (version 0.4.0). */
-  readonly state: ReportState | "unavailable" | "unsupported";
+  /** Only clients use `unavailable` (the controller does not respond). */
+  readonly state: ReportState | "unavailable";
   /** The age of the oldest data; null without a report. */
   readonly ageMs: number | null;
 }
@@ -141,9 +141,8 @@ export const REPORT_CAVEATS: Readonly<Record<CombinedReport["state"], string | n
   current: null,
   partial: "not every mirror process and shard has reported a complete round",
   outdated: "a mirror process has stopped reporting, or cannot complete a round",
-  absent: "no mirror process has reported; it is not running, or has version 0.4.0",
+  absent: "no mirror process has reported; it is not running",
   unavailable: "the controller does not respond",
-  unsupported: "this cluster's version does not store the mirror's reports",
 };
 
 /** The figures of a `CombinedReport`, for metrics. */

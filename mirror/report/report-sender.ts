@@ -16,7 +16,7 @@ export class ReportSender implements MirrorTask {
   readonly #startMs: number;
   /** A retry must not overwrite a newer report. */
   readonly #inOrder = new Semaphore(1);
-  #sent = { content: "", atMs: -Infinity, isSupported: true };
+  #sent = { content: "", atMs: -Infinity };
 
   constructor(context: ReportingContext, runner: TaskRunner) {
     const { sourceClusterId, settings, registries, clock } = context;
@@ -33,17 +33,14 @@ export class ReportSender implements MirrorTask {
   }
 
   async #send(): Promise<void> {
-    const { target, sourceClusterId, settings, clock, logger } = this.#context;
+    const { target, sourceClusterId, settings, clock } = this.#context;
     const [list, { roundAgeMs }, atMs] = [this.#context.report.list(), this.#runner, clock.monotonic()];
     const content = JSON.stringify([list, roundAgeMs === null]);
     if (content === this.#sent.content && atMs - this.#sent.atMs < REPORT_PERIOD_MS - this.periodMs) return;
     const { topics, shard } = settings;
     const uptimeMs = Math.floor(atMs - this.#startMs);
     const report = { ...list, mirrorId: this.mirrorId, sourceClusterId, topics, shard, uptimeMs, roundAgeMs };
-    const isSupported = (await queryReports(target, { kind: "report", report })) !== null;
-    if (!isSupported && this.#sent.isSupported) {
-      logger.warn("the target's version does not store reports, so only this log lists what is not copied");
-    }
-    this.#sent = { content, atMs, isSupported };
+    await queryReports(target, { kind: "report", report });
+    this.#sent = { content, atMs };
   }
 }

@@ -120,6 +120,7 @@ export class ControlPlane implements Venue {
       environment: {
         ...this.server.podEnvironment(),
         POD_NAMESPACE: NAMESPACE,
+        OPERATOR_IMAGE: IMAGE,
         BROKER_IMAGE: IMAGE,
         // Simulated brokers have no clients.
         CLIENT_DNS_CACHE_SECONDS: "0",

@@ -69,7 +69,7 @@ export function mirroringOf(facts: MirrorFacts): ConditionState | null {
   return { ...(progress.status === "True" ? withReport(progress, facts) : progress), message: details.join(" ") };
 }
 
-/** A small lag does not show that everything is copied. A process of version 0.4.0 sends no report. */
+/** A small lag does not show that everything is copied. */
 function withReport(progress: ConditionState, { topics, cluster }: MirrorFacts): ConditionState {
   const { issues, state } = topics.report;
   const { message, reason } = progress;
