@@ -46,7 +46,8 @@ class FakeController implements Network {
   register(controllerEpoch: number, sequence: number): void {
     const version = { controllerEpoch, sequence };
     const shared = { clusterId: "c1", controllerEpoch, brokerEpoch: 7, sessionTimeoutMs: 4000 };
-    this.say({ type: "registered", ...shared, version, snapshot: none });
+    this.say({ type: "snapshot", version, rows: none });
+    this.say({ type: "registered", ...shared, version, writer: "w", since: version, snapshot: none });
   }
 }
 
@@ -356,7 +357,7 @@ describe("a controller that sends only what has changed", () => {
   ])("continues from $from", async ({ since, isRegistered }) => {
     const { network, session } = open();
     await settle();
-    network.say({ ...answer, version: at(21), since, snapshot: none });
+    network.say({ ...answer, version: at(21), writer: "w", since, snapshot: none });
     await settle();
     expect(session.isRegistered).toBe(isRegistered);
   });

@@ -432,7 +432,6 @@ export class ControlSession {
 
   /** Null when the controller's update is based on a version that this broker does not have. */
   #updateOf({ version, writer, since, snapshot: rows }: Registered): ImageUpdate | null {
-    if (since === undefined) return { kind: "snapshot", version, writer, rows };
     const base = (this.#state.kind === "registering" ? this.#state.snapshot : null) ?? this.#handlers.keptMetadata();
     if (base.version === null || !isSameVersion(base.version, since)) return null;
     const update: ImageUpdate = { kind: "catchUp", version, writer, rows };

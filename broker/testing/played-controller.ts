@@ -77,7 +77,9 @@ export class PlayedController implements Network {
   async register(snapshot: MetadataRows): Promise<void> {
     const version = { controllerEpoch: controllerEpoch(1), sequence: 1 };
     const epochs = { controllerEpoch: controllerEpoch(1), brokerEpoch: 7, sessionTimeoutMs: 4000 };
-    this.say({ type: "registered", clusterId: "c1", ...epochs, version, snapshot } as ToBroker);
+    const metadata = { version, writer: "w", since: version, snapshot };
+    this.say({ type: "snapshot", version, rows: snapshot });
+    this.say({ type: "registered", clusterId: "c1", ...epochs, ...metadata } as ToBroker);
     await this.clock.advance(100);
   }
 

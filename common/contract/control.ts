@@ -225,13 +225,13 @@ export interface Registered {
   readonly sessionTimeoutMs: number;
   readonly version: MetadataVersion;
   /** The controller's incarnation. With it, a version names one content even after a store was set back. */
-  readonly writer?: string;
+  readonly writer: string;
   /**
    * `snapshot` has only the topics and partitions that have changed since this version: that of the `Snapshot` before
    * this message, or else the broker's own. Users and rules, quotas, and settings of groups are each absent unless one
    * of them has changed. Everything else is complete.
    */
-  readonly since?: MetadataVersion;
+  readonly since: MetadataVersion;
   readonly snapshot: MetadataRows;
 }
 

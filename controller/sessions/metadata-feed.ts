@@ -68,7 +68,7 @@ export class MetadataFeed {
   /** Answers a registration, and brings the broker to `state`. */
   welcome(
     receiver: Receiver,
-    answer: Omit<Registered, "snapshot">,
+    answer: Omit<Registered, "writer" | "since" | "snapshot">,
     { state, told }: { state: State; told: Pick<Registration, "metadataVersion" | "metadataWriter"> },
   ): void {
     const { metadataVersion: version, metadataWriter: writer = "" } = told;

@@ -211,7 +211,9 @@ export class PlayedCluster {
     };
     const version = { controllerEpoch: controllerEpoch(1), sequence: this.#sequence };
     const session = { controllerEpoch: controllerEpoch(1), brokerEpoch: epoch, sessionTimeoutMs: 1e9 };
-    stream.write(encodeLine({ type: "registered", clusterId: "c", ...session, version, snapshot } as ToBroker));
+    const metadata = { version, writer: "w", since: version, snapshot };
+    stream.write(encodeLine({ type: "snapshot", version, rows: snapshot } satisfies ToBroker));
+    stream.write(encodeLine({ type: "registered", clusterId: "c", ...session, ...metadata } as ToBroker));
     this.#sessions.set(id, stream);
   }
 

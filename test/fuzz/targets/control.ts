@@ -177,7 +177,10 @@ const TO_CONTROLLER: Readonly<Record<ToController["type"], readonly object[]>> =
 
 const TO_BROKER: Readonly<Record<ToBroker["type"], readonly object[]>> = {
   registered: [
-    { clusterId: "id", controllerEpoch: 1, brokerEpoch: 1, sessionTimeoutMs: 4000, version, snapshot: ROWS },
+    {
+      ...{ clusterId: "id", controllerEpoch: 1, brokerEpoch: 1, sessionTimeoutMs: 4000 },
+      ...{ version, writer: "w", since: version, snapshot: ROWS },
+    },
   ],
   snapshot: [{ version, rows: ROWS }],
   refused: [{ code: "notActive", reason: "standby", controller: ADDRESS }],
