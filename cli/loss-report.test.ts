@@ -4,13 +4,12 @@ import { lossLines } from "./loss-report.ts";
 
 const statusWith = (...checks: (object | undefined)[]): ControllerStatus =>
   ({
-    version: { controllerEpoch: 2 },
     topics: [{ topicId: "id", name: "t" }],
     partitions: checks.map((lossCheck, partition) => ({ topicId: "id", partition, lossCheck })),
   }) as unknown as ControllerStatus;
 
 test("status says for each unclean election whether records were lost", () => {
-  const none = { result: "none", controllerEpoch: 2 };
+  const none = { result: "none" };
   const pending = { result: "pending", awaited: [{ broker: 2 }] };
   expect(lossLines(statusWith(none, pending, { result: "possible" }, undefined, pending))).toEqual([
     "",
@@ -19,8 +18,4 @@ test("status says for each unclean election whether records were lost", () => {
     "Unclean election in t-0: nothing was lost.",
   ]);
   expect(lossLines(statusWith(undefined))).toEqual([]);
-});
-
-test("status does not say that nothing was lost after a rollback of the controller", () => {
-  expect(lossLines(statusWith({ result: "none", controllerEpoch: 1 }))).toEqual([]);
 });

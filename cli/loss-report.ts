@@ -5,13 +5,9 @@ import { LOSS_RESULTS, type LossResult, lossResultOf, pendingCheckOf } from "#co
 const NAMED_MAX = 10;
 
 /** The lines of `tidemark status` about recent lossy elections: one for each result. */
-export function lossLines(status: Pick<ControllerStatus, "topics" | "partitions" | "version">): string[] {
-  const { topics, partitions, version } = status;
-  // A controller before 0.4.0 leaves the checks unchanged, whatever happens to the partitions.
-  const isCurrent = ({ lossCheck: check }: PartitionStatus): boolean =>
-    check?.result !== "none" || check.controllerEpoch === version.controllerEpoch;
+export function lossLines({ topics, partitions }: Pick<ControllerStatus, "topics" | "partitions">): string[] {
   const names = new Map(topics.map(({ topicId, name }) => [topicId, name]));
-  const byResult = Map.groupBy(partitions.filter(isCurrent), lossResultOf);
+  const byResult = Map.groupBy(partitions, lossResultOf);
   const lines = LOSS_RESULTS.flatMap((result) => {
     const rows = byResult.get(result);
     if (rows === undefined) return [];

@@ -115,22 +115,20 @@ const responses: ChecksByTag<AdminResponse, "kind"> = {
     healing: nullable(healing),
     balancing: nullable(balancing),
     moves: list(object({ topic: text, partition: whole(0), cause: text })),
-    throttledMoves: optional(list(object({ topic: text, partition: whole(0), bytesPerSecond: whole(1) }))),
-    throttles: optional(list(throttle)),
-    suspects: optional(
-      list(object({ broker: whole(0), reason: text, waitMs: Number.isFinite, peers: brokerIds, obstacle: text })),
+    throttledMoves: list(object({ topic: text, partition: whole(0), bytesPerSecond: whole(1) })),
+    throttles: list(throttle),
+    suspects: list(
+      object({ broker: whole(0), reason: text, waitMs: Number.isFinite, peers: brokerIds, obstacle: text }),
     ),
-    demotionProgress: optional(
-      list(
-        object({
-          broker: whole(0),
-          evidence: optional(object({ reason: text, waitMs: whole(0), peers: brokerIds })),
-          healthyMs: whole(0),
-          lag: optional(object({ partitions: whole(0), records: whole(0) })),
-        }),
-      ),
+    demotionProgress: list(
+      object({
+        broker: whole(0),
+        evidence: optional(object({ reason: text, waitMs: whole(0), peers: brokerIds })),
+        healthyMs: whole(0),
+        lag: optional(object({ partitions: whole(0), records: whole(0) })),
+      }),
     ),
-    stalledMoves: optional(list(object({ reason: text, partitions: whole(0), blocksDrain: flag, message: text }))),
+    stalledMoves: list(object({ reason: text, partitions: whole(0), blocksDrain: flag, message: text })),
   }),
   planReassignments: object({
     moves: list(object({ topic: text, partition: whole(0), from: brokerIds, to: brokerIds, copyBytes: bytes })),

@@ -85,12 +85,11 @@ export class PeerProbes {
     const reply = await this.#network.post(http, PEER_VIEW_PATH, request, { timeoutMs: sessionTimeoutMs });
     this.#inFlight.delete(id);
     const response = reply?.status === 200 && isPeerViewResponse(reply.body) ? reply.body : null;
-    const isOlderRelease = reply?.status === 404;
-    if (response === null && !isOlderRelease) return void this.#unreachable.add(id);
+    if (response === null) return void this.#unreachable.add(id);
     this.onReceivedFrom(id);
     // Leaders change only while there is a controller.
-    if (response?.hasController !== true) this.#probeAtMs = this.#nowMs + sessionTimeoutMs;
-    const view = response?.view ?? null;
+    if (!response.hasController) this.#probeAtMs = this.#nowMs + sessionTimeoutMs;
+    const { view } = response;
     if (view !== null && isNewer(view.version, this.#view?.version ?? request.version)) this.#view = view;
     this.#options.onResponse();
   }

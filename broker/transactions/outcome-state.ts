@@ -18,7 +18,7 @@ export interface OpenTransaction extends TopicPartition, Producer {
 
 /**
  * What a coordinator knows of an open transaction. Sent between brokers. Only unconfirmed transactions get `aborted`
- * and `undecided`, which older versions do not know. After `undecided` the leader asks again.
+ * and `undecided`. After `undecided` the leader asks again.
  */
 export const Outcome = { abortedOrUnknown: 0, committed: 1, pending: 2, aborted: 3, undecided: 4 } as const;
 

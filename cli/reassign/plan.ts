@@ -17,7 +17,7 @@ export interface PlanInput {
 }
 
 /**
- * Plans in this process, for a cluster whose controller cannot: Apache Kafka, and Tidemark before 0.3.0. The Kafka
+ * Plans in this process, for a cluster whose controller cannot, such as Apache Kafka. The Kafka
  * protocol reports racks and sizes, but neither nodes nor traffic.
  * @returns only the partitions that change.
  */

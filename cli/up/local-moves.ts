@@ -61,7 +61,7 @@ export class LocalMoves {
   controllerOptions(config: ConfigMap): ControllerOptions {
     this.#config = config;
     const { moves, reassignAfterMs } = this.#settings;
-    // The controller of 0.2.0 rejects unknown options, and an adopted process should see no change.
+    // Defaults are omitted, so that an adopted process sees no change.
     return {
       config: withReassignAfter(config, reassignAfterMs),
       moves: isSame(moves, DEFAULT_MOVE_OPTIONS) ? undefined : moves,

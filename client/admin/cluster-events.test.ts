@@ -1,5 +1,4 @@
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
-import { describeClusterEvents } from "#protocol/apis/32002-describe-cluster-events.ts";
 import { KafkaClient } from "../kafka-client.ts";
 import { directDial } from "../network/dial.ts";
 import { ScriptedBroker } from "../testing/scripted-broker.ts";
@@ -23,9 +22,4 @@ test("a broker without the APIs gets no request", async () => {
   const connection = await client.anyConnection();
   expect([await clusterEvents(connection, null), await topicDetails(connection, null)]).toEqual([null, null]);
   expect(broker.requests).toEqual([]);
-});
-
-test("events are not supported while the controller records none", async () => {
-  broker.on(describeClusterEvents, () => ({ throttleTimeMs: 0, clusterId: "c", isRecording: false, events: [] }));
-  expect(await clusterEvents(await client.anyConnection(), null)).toBeNull();
 });

@@ -5,7 +5,7 @@ import type { Infer } from "#protocol/schema.ts";
 import type { Connection } from "../network/connection.ts";
 
 /*
- * Tidemark's own Kafka APIs for the console, which Apache Kafka and version 0.1.0 do not support. Each function sends
+ * Tidemark's own Kafka APIs for the console, which Apache Kafka does not support. Each function sends
  * one request on the given connection (`KafkaClient.connection` or `anyConnection`), and rejects if the connection
  * fails. Responses cover only the topics that the principal may describe. `timelineOf` in timeline.ts words events.
  */
@@ -24,16 +24,15 @@ interface EventPage {
 
 /**
  * The events after the cursor, or with null the newest 2,000. The broker responds immediately.
- * @returns null if the broker or its controller does not support events.
+ * @returns null if the broker does not support events.
  */
 export async function clusterEvents(connection: Connection, after: EventCursor | null): Promise<EventPage | null> {
   if (!connection.supports(describeClusterEvents)) return null;
-  const { clusterId, isRecording, events } = await connection.send(describeClusterEvents, {
+  const { clusterId, events } = await connection.send(describeClusterEvents, {
     clusterId: after?.clusterId ?? null,
     afterControllerEpoch: after?.controllerEpoch ?? -1,
     afterMs: after?.atMs ?? -1,
   });
-  if (!isRecording) return null;
   const last = events.at(-1);
   const cursor = last === undefined ? after : { clusterId, controllerEpoch: last.controllerEpoch, atMs: last.atMs };
   return { events: events as ClusterEvent[], cursor };

@@ -8,7 +8,7 @@ import { ChangeRequest } from "./change-request.ts";
 import type { RequestBody, RequestFields } from "../messages.ts";
 import type { TopicPartition } from "../topic-partition.ts";
 
-/* Tidemark's own Kafka APIs, which Apache Kafka and version 0.1.0 do not support. */
+/* Tidemark's own Kafka APIs, which Apache Kafka does not support. */
 
 export const sendIfSupported = <Q extends Shape, S extends Shape>(
   client: AdminClient,

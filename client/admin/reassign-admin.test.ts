@@ -21,7 +21,6 @@ test("of a plan that brokers take a part of before they are gone, what they took
 test.each([
   { cluster: "repeats the tag", response: { errorCode: 0, throttleBytesPerSecond: 1 }, expected: true },
   { cluster: "ignores the tag", response: { errorCode: 0, throttleBytesPerSecond: -1 }, expected: false },
-  { cluster: "is being upgraded", response: { errorCode: 35, throttleBytesPerSecond: 1 }, expected: false },
   { cluster: "has no controller", response: { errorCode: 41, throttleBytesPerSecond: 1 }, expected: "NOT_CONTROLLER" },
 ])("canThrottleMoves gives $expected if the cluster $cluster", async ({ response, expected }) => {
   const admin = new ReassignAdmin({ requestUnchecked: async () => response } as unknown as AdminClient);

@@ -212,12 +212,11 @@ export class ReassignAdmin {
     return this.#client.partitionCount(topic);
   }
 
-  /** Whether a reassignment can have its own throttle. False for Apache Kafka, and while a process is of 0.3.0. */
+  /** Whether a reassignment can have its own throttle. False for Apache Kafka. */
   async canThrottleMoves(): Promise<boolean> {
     const request = { timeoutMs: TIMEOUT_MS, topics: [], throttleBytesPerSecond: 1 };
     const response = await this.#client.requestUnchecked(alterPartitionReassignments, request);
     const { errorCode, errorMessage, throttleBytesPerSecond } = response;
-    if (errorCode === kafkaErrors.UNSUPPORTED_VERSION) return false;
     if (errorCode !== 0) throw new TidemarkError("REFUSED", refusalOf(errorCode, errorMessage) ?? "");
     return throttleBytesPerSecond !== NO_THROTTLE;
   }

@@ -4,8 +4,8 @@ import type { BackupProgress, BackupStatus, LostRange, PointRef } from "./backup
 import type { RestoreFailure, RestoreSource, RestoreStatus } from "./restore.ts";
 
 /*
- * Control messages of backup and restore. They need no feature: a broker sends them only while its metadata has the row
- * `backup` or `restore`, which no earlier controller sends.
+ * Control messages of backup and restore. A broker sends them only while its metadata has the row `backup` or
+ * `restore`.
  */
 
 /** A partition, and the leader epoch in the sender's row. The controller ignores an entry of any other leader epoch. */
@@ -61,7 +61,7 @@ export interface RestoreUnpinned {
 /** A slow store must delay neither a rolling restart nor a deletion for longer than this. */
 export const FLUSH_MS_MAX = 3000;
 
-/** To the backup coordinator: write a restore point now. Brokers of 0.2.0 ignore it, so the wait for them times out. */
+/** To the backup coordinator: write a restore point now. */
 export interface FlushBackup {
   readonly type: "flushBackup";
   readonly call: number;

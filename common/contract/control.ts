@@ -114,7 +114,7 @@ export interface Heartbeat extends Pick<BrokerRow, "diskShortage" | "lacksInodes
   readonly mirrorLag?: MirrorLagSummary;
   /** Absent: no record waits for its dead letter. */
   readonly waitingDeadLetters?: readonly WaitingDeadLetters[];
-  /** Absent from brokers before version 0.6.0, and from heartbeats that are sent ahead of schedule. */
+  /** Absent from heartbeats that are sent ahead of schedule. */
   readonly waits?: WaitReport;
   /** Absent: the broker has no object store. */
   readonly objectStore?: BrokerStore;
@@ -129,7 +129,7 @@ export interface IsrProposal extends PartitionName {
   readonly leaderEpoch: LeaderEpoch;
   readonly partitionEpoch: PartitionEpoch;
   readonly isr: readonly { readonly broker: BrokerId; readonly brokerEpoch: BrokerEpoch }[];
-  /** Removed members that have lost acknowledged records, and must not enter the ELR. Older controllers ignore it. */
+  /** Removed members that have lost acknowledged records, and must not enter the ELR. */
   readonly incomplete?: readonly BrokerId[] | undefined;
   /** Members of `PartitionRow.uncompared` whose current process has every committed record. */
   readonly compared?: readonly BrokerId[] | undefined;
@@ -294,7 +294,7 @@ export interface QueryLogEnds {
   readonly type: "queryLogEnds";
   readonly query: number;
   readonly partitions: readonly PartitionName[];
-  /** The broker first extends the logs with the stranded batches of these brokers. Version 0.2.0 ignores it. */
+  /** The broker first extends the logs with the stranded batches of these brokers. */
   readonly extendFrom?: readonly BrokerId[] | undefined;
 }
 

@@ -8,7 +8,7 @@ export interface CopyProgress {
     readonly topicId: TopicId;
     readonly partition: PartitionIndex;
     readonly leaderEpoch: LeaderEpoch;
-    /** The bytes that new replicas still lack, and from 0.4.0 on also the other out-of-sync replicas of the target. */
+    /** The bytes that new replicas still lack, and the other out-of-sync replicas of the target. */
     readonly missing: readonly { readonly broker: BrokerId; readonly bytes: number }[];
     /** In this partition epoch, all target replicas have synced what they copied. Older controllers ignore it. */
     readonly syncedEpoch?: PartitionEpoch;

@@ -10,7 +10,7 @@ export const INCARNATION_PATH = "/v1/incarnation";
 export const REPLICATION_PATH = "/v1/replication";
 /** A broker's stream to another one, with the Kafka protocol. It passes on requests of HTTP clients. */
 export const KAFKA_PATH = "/v1/kafka";
-/** Where a broker refetches damaged ranges from another replica. Brokers before 0.2.0 respond with 404. */
+/** Where a broker refetches damaged ranges from another replica. */
 export const REPAIR_PATH = "/v1/repair";
-/** A broker without a controller asks a peer by POST whether it still leads. Brokers up to 0.5.0 respond with 404. */
+/** A broker without a controller asks a peer by POST whether it still leads. */
 export const PEER_VIEW_PATH = "/v1/peer-view";

@@ -32,7 +32,7 @@ export interface BrokerSample {
   readonly bytesIn: number;
   readonly bytesOut: number;
   readonly busyMs: number;
-  /** Absent if the disk's size is unknown, and from brokers before 0.4.0. */
+  /** Absent if the disk's size is unknown. */
   readonly copySpace?: CopySpaceSample | undefined;
 }
 

@@ -44,15 +44,15 @@ export interface MoveStatuses {
   readonly balancing: BalancingStatus | null;
   /** The running reassignments that the controller has started. */
   readonly moves: readonly { readonly topic: string; readonly partition: number; readonly cause: MoveCause }[];
-  /** The running reassignments that have their own throttle. Controllers of 0.3.0 omit this field and the next. */
-  readonly throttledMoves?: readonly { readonly topic: string; readonly partition: number; bytesPerSecond: number }[];
-  readonly throttles?: readonly ThrottleStatus[];
-  /** Controllers of 0.3.0 omit it. */
-  readonly stalledMoves?: readonly Omit<StalledMoves, "broker">[];
-  /** Controllers before 0.6.0 omit it. */
-  readonly suspects?: readonly Suspect[];
-  /** Controllers before 0.7.0 omit it. */
-  readonly demotionProgress?: readonly DemotionProgress[];
+  /** The running reassignments that have their own throttle. */
+  readonly throttledMoves: readonly { readonly topic: string; readonly partition: number; bytesPerSecond: number }[];
+  readonly throttles: readonly ThrottleStatus[];
+  readonly stalledMoves: readonly Omit<StalledMoves, "broker">[];
+}
+
+interface DemotionStatuses {
+  readonly suspects: readonly Suspect[];
+  readonly demotionProgress: readonly DemotionProgress[];
 }
 
 export type BalancingRequest =
@@ -60,5 +60,5 @@ export type BalancingRequest =
   | ({ readonly kind: "planReassignments" } & MoveSelection);
 
 export type BalancingResponse =
-  | ({ readonly kind: "describeBalancing" } & MoveStatuses)
+  | ({ readonly kind: "describeBalancing" } & MoveStatuses & DemotionStatuses)
   | ({ readonly kind: "planReassignments" } & MovePreview);

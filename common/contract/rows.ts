@@ -187,7 +187,7 @@ export interface BrokerRow extends Able {
   /** A fenced broker has no session. It leads no partition, and soon leaves the metadata for clients. */
   readonly isFenced: boolean;
   readonly isShuttingDown: boolean;
-  /** Absent: the broker is not demoted. A controller before version 0.6.0 never sends the field. */
+  /** Absent: the broker is not demoted. */
   readonly demotion?: Demotion;
   /** Absent: it has enough space. */
   readonly diskShortage?: DiskShortage;

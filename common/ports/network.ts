@@ -8,7 +8,7 @@ import type { ReadPlanner } from "../base/slab-receiver.ts";
 export interface ByteStream {
   /** For logs: "127.0.0.1:51324". */
   readonly remote: string;
-  /** What the other process understands beyond the first release (common/contract/features.ts). For exchanges only. */
+  /** The features of the other process (common/contract/features.ts). For exchanges only. */
   readonly features: ReadonlySet<string>;
   /**
    * Bytes that were written and that the network has not taken. When there are too many, the writer waits for

@@ -128,7 +128,7 @@ export interface ClusterState {
   readonly history: readonly Sample[];
   /** Newest first. */
   readonly timeline: readonly TimelineEntry[];
-  /** False with Apache Kafka and with older brokers. */
+  /** False with Apache Kafka. */
   readonly hasCauses: boolean;
   /** Whether the built-in schema registry is on. */
   readonly hasSchemas: boolean;

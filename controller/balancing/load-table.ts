@@ -94,7 +94,7 @@ export class LoadTable implements Loads {
   copySpace(broker: BrokerId): CopySpaceSample | null {
     const { disk } = this.broker(broker) ?? {};
     if (disk === undefined || disk === null) return null;
-    // A broker before 0.4.0 copies until its disk is full.
+    // A broker that reports no limit copies until its disk is full.
     const unguarded = { availableBytes: disk.totalBytes - disk.usedBytes, isPaused: false };
     return this.#brokers.get(broker)?.sample.copySpace ?? unguarded;
   }

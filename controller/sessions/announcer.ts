@@ -26,7 +26,7 @@ export class Announcer {
     if (this.#beingTold.has(id)) return;
     this.#beingTold.add(id);
     const answer = await this.#ports.network.post(http, ANNOUNCE_PATH, announcement, { timeoutMs: TIMEOUT_MS });
-    // Brokers of earlier releases do not say who they are.
+    // Another process may have the address by now.
     const hasAnswered = isObject(answer?.body) && answer.body["incarnation"] === incarnation;
     detector.announced({ broker: id, incarnation, hasAnswered });
     if (hasAnswered) await sleep(this.#ports.clock, DIAL_MS);

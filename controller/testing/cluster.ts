@@ -37,7 +37,7 @@ export class FakeBroker {
   process: "answers" | "dead" | "silent" = "answers";
   /** How long a probe takes when the process answers. */
   probeMs = 0;
-  /** In its answer to an announcement, as brokers of earlier releases do not. */
+  /** Whether its response to an announcement has its incarnation. */
   namesItself = true;
   /** Answers hand-overs at once. */
   isObliging = true;

@@ -69,7 +69,7 @@ export interface StoresJson {
   readonly restore?: { readonly source: BucketSettings; readonly target: RestoreTarget };
 }
 
-/** The part of broker.json. It is empty without a store and a restore, because older brokers reject the fields. */
+/** The part of broker.json. It is empty without a store and a restore. */
 export const objectStoreJson = ({ spec: { objectStore, restore } }: ClusterResource): StoresJson => ({
   ...(objectStore && { objectStore: settingsOf(objectStore, "object-store") }),
   ...(restore && {

@@ -130,7 +130,6 @@ function container(context: SpecContext, additions: TemplateAdditions): Record<s
     volumeMounts: [
       { name: "config", mountPath: "/etc/tidemark", readOnly: true },
       { name: "token", mountPath: "/etc/tidemark-token", readOnly: true },
-      // Brokers of the first release do not look there.
       ...(context.hasCertificate ? [{ name: CERTIFICATE_VOLUME, mountPath: "/etc/tidemark-tls", readOnly: true }] : []),
       ...listenerVolumeOf(cluster, LISTENER_VOLUME).map(() => ({
         name: LISTENER_VOLUME,

@@ -27,7 +27,7 @@ async function describe(
   if (response.kind === "failed") {
     return call.answer({ ...response, throttleTimeMs: 0, healing: null, balancing: null, moves: [] });
   }
-  const { healing, balancing, moves, throttledMoves = [], throttles = [], stalledMoves = [] } = response;
+  const { healing, balancing, moves, throttledMoves, throttles, stalledMoves } = response;
   const isVisible = ({ topic }: { topic: string }): boolean => call.sees("DESCRIBE", "TOPIC", topic);
   call.answer({
     throttleTimeMs: 0,

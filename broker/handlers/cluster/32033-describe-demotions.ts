@@ -26,7 +26,7 @@ type ControllerFields = Pick<DescribeDemotionsResponse, "suspects" | "progress">
 async function controllerFieldsOf(context: BrokerContext, timeoutMs: number): Promise<ControllerFields> {
   const response = timeoutMs > 0 ? await askController(context, { kind: "describeBalancing" }, timeoutMs) : null;
   if (response === null || response.kind === "failed") return { suspects: [] };
-  const { suspects = [], demotionProgress = [] } = response;
+  const { suspects, demotionProgress } = response;
   return {
     suspects: suspects.map((suspect) => ({ ...suspect, waitMs: Math.round(suspect.waitMs) })),
     progress: demotionProgress.map(({ broker, evidence = NO_EVIDENCE, healthyMs, lag }) => ({

@@ -189,7 +189,7 @@ test("a retry completes its transaction although the first attempt has arrived b
   await begin();
 });
 
-test("the marker of an older coordinator has no stamp, and is accepted", async () => {
+test("a marker without a stamp is accepted", async () => {
   const late = await supersede({ isCommit: false });
   expect(await settled(deliver(withStamp(late, { attempt: -1 })))).toEqual([0, 0]);
 });

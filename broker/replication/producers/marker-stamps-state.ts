@@ -11,7 +11,7 @@ export interface MarkerStamp {
 
 export interface MarkerOptions {
   readonly transactionVersion: number;
-  /** Absent in the markers of administrators, of the leader itself, of version 2, and of older coordinators. */
+  /** Absent in the markers of administrators, of the leader itself, and of version 2. */
   readonly stamp?: MarkerStamp | undefined;
 }
 

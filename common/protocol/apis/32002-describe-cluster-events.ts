@@ -18,7 +18,7 @@ const request = {
 const response = {
   throttleTimeMs: int32,
   clusterId: string,
-  /** False if the controller is of a version that records no events. */
+  /** Always true. Clients of 0.7.0 ignore the events otherwise. */
   isRecording: boolean,
   /** Oldest first. The fields are those of `ClusterEvent` in common/contract/cluster-events.ts. */
   events: array({

@@ -116,7 +116,10 @@ const RESPONSES: Readonly<Record<AdminResponse["kind"], object>> = {
   alterMirror: { results: [{ ...outcome, topicId }] },
   describeBackup: { backup: null, restore: null },
   mirrorReports: { report: { state: "current", ageMs: 1, issues: [], omittedCount: 0 } },
-  describeBalancing: { healing: null, balancing: null, moves: [{ ...named, cause: "load" }] },
+  describeBalancing: {
+    ...{ healing: null, balancing: null, moves: [{ ...named, cause: "load" }] },
+    ...{ throttledMoves: [], throttles: [], stalledMoves: [], suspects: [], demotionProgress: [] },
+  },
   planReassignments: { moves: [{ ...named, from: [1], to: [2], copyBytes: 1 }], copyBytes: 1, brokers: [] },
   failed: { errorCode: 41, errorMessage: "not the controller" },
 };

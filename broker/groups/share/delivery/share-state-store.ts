@@ -35,7 +35,7 @@ export interface StoredShare {
    * start offset since, or if an older version has stored the state.
    */
   readonly writerEpoch?: LeaderEpoch | undefined;
-  /** A write repeats the version that its leader has read. Absent if the other broker runs version 0.6.0 or older. */
+  /** A write repeats the version that its leader has read. */
   readonly stateVersion?: StateVersion | undefined;
 }
 

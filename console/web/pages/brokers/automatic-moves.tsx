@@ -106,7 +106,7 @@ function Balance({ balancing }: { balancing: BalancingStatus }): VNode {
   );
 }
 
-/** Nothing for Apache Kafka and version 0.2.0, or for a viewer who may not describe the cluster. */
+/** Nothing for Apache Kafka, or for a viewer who may not describe the cluster. */
 export function AutomaticMoves({ state }: { state: ClusterState }): VNode | null {
   const mayDescribe = state.operations?.includes("DESCRIBE") === true;
   const { data, problem } = useCall("brokers.moves", mayDescribe ? {} : null, { refreshMs: REFRESH_MS });
