@@ -1,40 +1,7 @@
-/** A broker serves transactions, and knows what they leave in its partitions. */
-export const TRANSACTIONS = "transactions";
-
-/** A broker coordinates consumer groups of KIP-848, and keeps their records when it rewrites its log. */
-export const CONSUMER_GROUPS = "consumer-groups";
-
-/** A broker serves share groups (KIP-932), and keeps their records when it rewrites its log. */
-export const SHARE_GROUPS = "share-groups";
-
 /** A broker records its incarnation in its data directory before it registers. */
 export const RECORDS_INCARNATION = "records-incarnation";
 
-/** A leader reports when it has compared the log of a restarted in-sync follower (`IsrProposal.compared`). */
-const COMPARES_LOGS = "compares-logs";
-
-/** A broker syncs its log before a reassignment removes other replicas (`CopyProgress.syncedEpoch`). */
-const SYNCS_REASSIGNMENTS = "syncs-reassignments";
-
-/** A leader applies the throttle of a reassignment (`PartitionRow.moveThrottle`). */
-export const THROTTLES_MOVES = "throttles-moves";
-
-/** A broker serves SyncTxnPartitions and FindTxnOutcomes (docs/adr/0052). */
-export const SYNCED_TRANSACTIONS = "synced-transactions";
-
-/** A broker treats `__tidemark_schemas` as an internal topic, whether or not its schema registry is on. */
-export const SCHEMA_REGISTRY = "schema-registry";
-
-/** A leader rejects producers of a mirrored topic, and appends the source's batches (docs/adr/0074). */
-export const MIRRORING = "mirroring";
-
-/** A broker reports its waits, and as a leader keeps demoted followers out of the ISR (docs/adr/0081). */
-export const DEMOTION = "demotion";
-
-/** The schema registry's leader applies the ACLs of a caller's groups (docs/adr/0084). */
-export const GROUP_PRINCIPALS = "group-principals";
-
-/** A broker writes share groups' dead letters, and tells the controller who names their topic (docs/adr/0091). */
+/** A broker writes share groups' dead letters (docs/adr/0091). No broker older than 0.7.0 has this ability. */
 export const DEAD_LETTERS = "dead-letters";
 
 /** A broker has an object store and serves tiered topics. It is not in `ABILITIES`, because it needs the store. */
@@ -53,22 +20,22 @@ export const AUTO_RESTORE = "auto-restore";
 export const BACKUP_CHECK = "backup-check";
 
 /**
- * What a broker of this version can do beyond those of the first release, as far as it takes the whole cluster: clients
- * are told of it only once every broker can.
+ * What every supported broker can do. Release 0.7.0 enables a function only if all brokers' rows have its ability, so
+ * none may be removed from the registration or the row.
  */
 export const ABILITIES: readonly string[] = [
-  TRANSACTIONS,
-  SYNCED_TRANSACTIONS,
-  CONSUMER_GROUPS,
-  SHARE_GROUPS,
+  "transactions",
+  "synced-transactions",
+  "consumer-groups",
+  "share-groups",
   RECORDS_INCARNATION,
-  COMPARES_LOGS,
-  SYNCS_REASSIGNMENTS,
-  THROTTLES_MOVES,
-  SCHEMA_REGISTRY,
-  MIRRORING,
-  DEMOTION,
-  GROUP_PRINCIPALS,
+  "compares-logs",
+  "syncs-reassignments",
+  "throttles-moves",
+  "schema-registry",
+  "mirroring",
+  "demotion",
+  "group-principals",
   DEAD_LETTERS,
 ];
 
@@ -79,13 +46,9 @@ export function abilitiesOf({ hasStore, hasSource }: { hasStore: boolean; hasSou
   return [...ABILITIES, BACKUP, ...(hasSource ? [RESTORE_SOURCE] : []), ...withStore];
 }
 
-/** Absent in what a broker of an earlier version says of itself, and in what an earlier controller says of any. */
+/** The stored row of a broker that an older version registered may have no abilities, or only some. */
 export interface Able {
   readonly abilities?: readonly string[];
 }
 
 export const can = ({ abilities }: Able, ability: string): boolean => abilities?.includes(ability) ?? false;
-
-/** Whether every broker of a cluster can do something, dead ones too: they may come back as they were. */
-export const canAll = (brokers: readonly Able[], ability: string): boolean =>
-  brokers.length > 0 && brokers.every((broker) => can(broker, ability));

@@ -1,7 +1,6 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { brokerId } from "#base/ids.ts";
-import { DEMOTION } from "#contract/abilities.ts";
 import { replaceFile } from "#ports/disk.ts";
 import { MetadataImage } from "../../../broker/control/metadata-image.ts";
 import { JOURNAL_FILE, MetadataJournal } from "../../../broker/control/metadata-journal.ts";
@@ -21,7 +20,7 @@ import { writeMetadataFixture } from "./metadata-fixture.ts";
  */
 
 const [automatic, requested] = STORED_DEMOTIONS;
-const registrations = [1, 2, 3].map((id) => registrationOf(id, { clusterId: "c", abilities: [DEMOTION] }));
+const registrations = [1, 2, 3].map((id) => registrationOf(id, { clusterId: "c" }));
 const events: Event[] = [
   ...registrations.map((registration): Event => ({ kind: "brokerRegistered", registration })),
   { kind: "brokerDegraded", broker: brokerId(1), demotion: automatic },
