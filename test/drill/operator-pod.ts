@@ -2,7 +2,6 @@ import { Registry } from "prom-client";
 import { assert } from "#base/assert.ts";
 import type { Logger } from "#base/logging.ts";
 import type { ControllerStatus } from "#contract/controller-status.ts";
-import { certificateIssuer } from "../../operator/adapters/certificate-issuer.ts";
 import {
   LeaseElection,
   type LeaseObject,
@@ -19,6 +18,7 @@ import type { Kubernetes, ObjectName } from "../../operator/ports/kubernetes.ts"
 import { Caches } from "../../operator/reconcilers/caches.ts";
 import { protectionStates } from "../../operator/reconcilers/cluster/security/protection-states.ts";
 import { CONTROLLERS, type Reconcilers, startReconcilers } from "../../operator/reconcilers/start.ts";
+import { fakeIssuer } from "../../operator/reconcilers/testing/fake-issuer.ts";
 import { OPERATOR_SERVICE } from "../../operator/specs/broker-json.ts";
 import type { SimulatedNetwork } from "../simulation/world/network.ts";
 import type { SimulatedProcess } from "../simulation/world/process.ts";
@@ -88,7 +88,7 @@ export class OperatorPod {
     const onElected = (): void => {
       host.activate();
       this.#reconcilers = startReconcilers(
-        { clock, random, logger, kubernetes, controls: host, meter: this.#metrics, issuer: certificateIssuer },
+        { clock, random, logger, kubernetes, controls: host, meter: this.#metrics, issuer: fakeIssuer(clock) },
         { caches, namespaces: [], settings: SETTINGS },
       );
     };

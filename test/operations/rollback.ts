@@ -6,6 +6,7 @@ import { releasedCheckout } from "#testing/checkout.ts";
 import { topicByName } from "../../controller/machine/state.ts";
 import { hostInOneThread } from "../../operator/hosting/testing/host.ts";
 import { startReconcilers } from "../../operator/reconcilers/start.ts";
+import { fakeRenewals } from "../../operator/reconcilers/testing/fake-issuer.ts";
 import { topicObject } from "../../operator/reconcilers/testing/world.ts";
 import type { TopicSpec } from "../../operator/resources/topic.ts";
 import { NEWEST_RELEASE } from "../harness/releases.ts";
@@ -27,9 +28,11 @@ const NAMES = ["adopted", "renamed", "retained", "applied-again", "applied-later
 const SETTLE_MS = 30_000;
 
 const checkout = releasedCheckout(NEWEST_RELEASE);
+const releasedReconcilers = await import(path.join(checkout, "operator/reconcilers/start.ts"));
 const released: OperatorCode = {
   ...(await import(path.join(checkout, "operator/hosting/testing/host.ts"))),
-  ...(await import(path.join(checkout, "operator/reconcilers/start.ts"))),
+  startReconcilers: (ports, options) =>
+    releasedReconcilers.startReconcilers({ ...ports, issuer: { ...ports.issuer, ...fakeRenewals } }, options),
 };
 
 const world = new HostedWorld();

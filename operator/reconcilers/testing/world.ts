@@ -12,6 +12,7 @@ import { Caches } from "../caches.ts";
 import type { ReconcileMeter } from "../ports.ts";
 import { type Reconcilers, startReconcilers } from "../start.ts";
 import { brokerWith, type FakeControl, FakeControls } from "./fake-controls.ts";
+import { fakeIssuer } from "./fake-issuer.ts";
 import { FakePlatform } from "./fake-platform.ts";
 
 export const clusterObject = (
@@ -88,20 +89,7 @@ export class World extends FakePlatform {
       },
     };
     this.caches = new Caches(kubernetes, namespaces);
-    this.issuer = {
-      renewAuthorities: async (held, { name }) => held ?? `authority of ${name}`,
-      renewCertificate: async (held, { authorities, hosts }) =>
-        held?.chain === hosts.join() ? held : { chain: hosts.join(), key: "key", authorities },
-      rejection: ({ chain, trusted }) => {
-        const signer = /signed by (\w+)/.exec(chain)?.[1] ?? "";
-        return trusted === "" || trusted.includes(signer) ? null : "the certificate is not signed by a CA in ca.crt";
-      },
-      inspect: ({ chain, key }) => {
-        const covers = (host: string): boolean => chain.split(",").includes(host);
-        if (key !== "key") return "the private key is not that of the certificate";
-        return { validFromMs: clock.now(), validToMs: clock.now() + 90 * 86_400_000, covers };
-      },
-    };
+    this.issuer = fakeIssuer(clock);
     const random = { next: () => 0.5, id: () => this.nextIds.shift() ?? "f".repeat(32) };
     this.#startReconcilers = () =>
       startReconcilers(
