@@ -7,6 +7,8 @@ const shared = globalThis as { soakObjects?: object[] };
 /** Reading private fields is slow. A class with more instances is counted, but its fields are not read. */
 const INSPECTED_INSTANCES_MAX = 64;
 const objectGroup = "soak";
+/** Counted as one collection of its owner. Only lru-cache/raw has this name: the default build is minified. */
+const CACHE_CLASS = "LRUCache";
 
 type Add = (name: string, count: number) => void;
 
@@ -41,7 +43,9 @@ async function countFields(session: Session, owners: object[], add: Add): Promis
   for (const { value: owner } of await fieldsOf(list.result.objectId!)) {
     if (owner?.objectId === undefined) continue;
     for (const { name, value } of await fieldsOf(owner.objectId)) {
-      const size = /^(?:Map|Set|Array)\((\d+)\)$/.exec(value?.description ?? "")?.[1];
+      const cacheFields = value?.className === CACHE_CLASS ? await fieldsOf(value.objectId!) : [];
+      const collection = cacheFields.find((field) => field.name === "#keyMap")?.value ?? value;
+      const size = /^(?:Map|Set|Array)\((\d+)\)$/.exec(collection?.description ?? "")?.[1];
       if (size !== undefined) add(`entries of ${owner.className}.${name}`, Number(size));
     }
   }
@@ -76,7 +80,7 @@ export async function takeCensus(): Promise<Record<string, number>> {
       const isBuiltIn = name in globalThis || typeof instances[0] === "function" || ArrayBuffer.isView(instances[0]);
       add(name === "Timeout" ? "timers" : `${isBuiltIn ? "all " : ""}objects of ${name}`, instances.length);
       if ([Array, Map, Set].some((type) => type.prototype === prototype)) countEntries(prototype, instances, add);
-      if (!isBuiltIn && instances.length <= INSPECTED_INSTANCES_MAX) owners.push(...instances);
+      if (!isBuiltIn && name !== CACHE_CLASS && instances.length <= INSPECTED_INSTANCES_MAX) owners.push(...instances);
     }
     await countFields(session, owners, add);
     return counts;

@@ -44,6 +44,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { measure: /LogReader\.#hints$/, valueMax: 500, reason: "each log caches a fixed number of read positions" },
   { measure: /VerifiedRange\.#marks$/, valueMax: 500, reason: "a segment has a mark for each of ten minutes (ADR 20)" },
   { measure: /Passwords\.#remembered$/, valueMax: 10_000, reason: "10,000 verified passwords are cached" },
+  { measure: /ManifestCache\.#cached$/, perCycleMax: 2, reason: "manifests are cached up to 32,768 segments" },
   { measure: /LayeredMap\.#changes$/, valueMax: 2000, reason: "each map merges its changes when it has 128" },
   {
     measure: /^broker.*(Usages\.#usages|objects of RateLimiter)$/,
@@ -55,12 +56,8 @@ export const EXCEPTIONS: readonly Exception[] = [
     perCycleMax: 1,
     reason: "a deleted schema id is never reused, and has its own entry until old ids are merged (ADR 72)",
   },
-  {
-    // The minified build of lru-cache has other names, so the caches import lru-cache/raw.
-    measure: /LRUCache\.#(keyMap|keyList|valList|next|prev)$/,
-    perCycleMax: 6,
-    reason: "manifests, remote indexes and parsed schemas are cached up to a size",
-  },
+  { measure: /CachedWorker\.#results$/, perCycleMax: 1, reason: "2 MiB of parsed schemas are cached" },
+  { measure: /SegmentCatalog\.#indexes$/, perCycleMax: 3, reason: "remote indexes are cached up to a size" },
   {
     measure: /AbortedTransactions\.#recent$/,
     perCycleMax: 3,
