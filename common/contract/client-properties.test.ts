@@ -41,6 +41,10 @@ test.each(["\n", "\r\n", "\r"])("a name and a value continue after the line endi
   expect([...propertiesIn("a\\\n  b=c\\\n  d\ne=f".replaceAll("\n", ending))].join(" ")).toBe("ab,cd e,f");
 });
 
+test("an escape may be split across continued lines", () => {
+  expect([...propertiesIn("a=\\u00\\\n  e4\n\\\n")]).toEqual([["a", "\u00e4"]]);
+});
+
 test("a malformed escape is rejected with its line, except in a comment", () => {
   expect(() => propertiesIn("a=b\r\npath=C:\\users\\x")).toThrow("line 2 has a malformed \\uXXXX escape");
   expect([...propertiesIn("# C:\\users\npath=C:\\\\users")]).toEqual([["path", "C:\\users"]]);
