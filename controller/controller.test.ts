@@ -1,6 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId, controllerEpoch, type Incarnation } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
+import { ABILITIES, DEAD_LETTERS } from "#contract/abilities.ts";
 import { FakeBroker, TestCluster } from "./testing/cluster.ts";
 import { noFaults, type StoreFault } from "./testing/memory-store.ts";
 
@@ -90,6 +91,18 @@ describe("registration", () => {
     expect(refusalOf(foreign)).toMatchObject({ code: "WRONG_CLUSTER" });
     const ancient = await cluster.join(new FakeBroker(1, { contractVersion: 0 }));
     expect(refusalOf(ancient)).toMatchObject({ code: "WRONG_VERSION" });
+  });
+
+  test("a broker older than 0.7.0 is rejected, and the others stay registered", async () => {
+    const cluster = new TestCluster();
+    await cluster.start(1);
+    const abilities = ABILITIES.filter((ability) => ability !== DEAD_LETTERS);
+    const old = await cluster.join(new FakeBroker(2, { abilities }));
+    expect(refusalOf(old)).toMatchObject({
+      code: "WRONG_VERSION",
+      reason: expect.stringContaining("older than 0.7.0"),
+    });
+    expect([[...cluster.metadata.state.brokers.keys()], cluster.broker(1).isRegistered]).toEqual([[1], true]);
   });
 
   test("a broker's release is stored if it sends one", async () => {

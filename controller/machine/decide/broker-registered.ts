@@ -13,6 +13,7 @@ import { internalTopicsAfterGrowth } from "../internal-topic-growth.ts";
 import { checkAfterReturn } from "../log-comparison/loss-check.ts";
 import type { Election, Intent } from "../next-row/intent.ts";
 import { rowChanges } from "../next-row/next-row.ts";
+import { isOldBroker, OLDEST_RELEASE } from "../old-brokers.ts";
 import { hasDiskDamage, hasStoppedCleanly, registrationCommits, remainderOf } from "../restart.ts";
 import { withIncomplete, withUncompared } from "../standing/transitions.ts";
 import { partitionsWhere, type BrokerRecord, type State, UNKNOWN_STORAGE } from "../state.ts";
@@ -60,6 +61,10 @@ function refusalOf(state: State, registration: Registration) {
   if (registration.contractVersion !== CONTRACT_VERSION) {
     const versions = `${registration.contractVersion}, but the controller uses ${CONTRACT_VERSION}`;
     return refuse("WRONG_VERSION", `broker ${registration.brokerId} uses contract version ${versions}`);
+  }
+  if (isOldBroker(registration)) {
+    const why = `runs a version older than ${OLDEST_RELEASE}, which this controller does not support`;
+    return refuse("WRONG_VERSION", `broker ${registration.brokerId} ${why}; upgrade the broker`);
   }
   if (registration.clusterId !== "" && registration.clusterId !== state.clusterId) {
     const belongs = `belongs to cluster ${registration.clusterId}, but this is cluster ${state.clusterId}`;

@@ -1,4 +1,4 @@
-import { TIERED_STORAGE } from "#contract/abilities.ts";
+import { ABILITIES, TIERED_STORAGE } from "#contract/abilities.ts";
 import { decide } from "../../../controller/machine/decide.ts";
 import { registrationOf } from "../../../controller/machine/testing/registration.ts";
 import { rowWith } from "../../../controller/machine/testing/rows.ts";
@@ -12,7 +12,7 @@ import { writeMetadataFixture } from "./metadata-fixture.ts";
 
 const location = "s3://bucket/prefix";
 const objectStore = { location, failure: { reason: "Unreachable", message: "connection refused" } };
-const registration = registrationOf(1, { clusterId: "c", abilities: [TIERED_STORAGE], objectStore });
+const registration = registrationOf(1, { clusterId: "c", abilities: [...ABILITIES, TIERED_STORAGE], objectStore });
 const topicId = topicIdOf(2);
 const tiering = {
   isEnabled: true,
