@@ -4,7 +4,6 @@ import type { ConfigMap } from "./config-values.ts";
 import type { AclRow } from "./acls.ts";
 import type { Gap, PartitionGaps } from "./mirror-gaps.ts";
 import type { ReportQuery } from "./mirror-report-requests.ts";
-import type { ResourceOwner } from "./resource-owner.ts";
 
 /* Mirrored and promoted topics (docs/adr/0074). */
 
@@ -122,13 +121,6 @@ export const promotionKey = ({ sourceTopicId, name }: Pick<PromotionRow, "source
 
 export const withPromotionRows = (before: Promotions, rows: readonly PromotionRow[]): Promotions =>
   rows.length === 0 ? before : new Map([...before, ...rows.map((row) => [promotionKey(row), row] as const)]);
-
-/**
- * Whether version 0.3.0 would harm the topic: its brokers would accept writes, or its operator would reset the copied
- * settings.
- */
-export const needsMirroring = ({ mirror, owner }: { mirror?: TopicMirror; owner?: ResourceOwner }): boolean =>
-  mirror !== undefined || owner?.omitsCopiedKeys === true;
 
 /** The operator tells the controller which namespaces may have mirrored topics. The controller does not store it. */
 export interface Tenancy {

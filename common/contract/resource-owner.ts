@@ -10,8 +10,6 @@ export interface ResourceOwner {
    * lineage, or without one, the resource's absence deletes nothing. Absent after a recovery, and in metadata of 0.1.0.
    */
   readonly lineage?: string;
-  /** A Topic omits settings of `copiedConfig`. An operator of 0.3.0 would reset them. */
-  readonly omitsCopiedKeys?: true;
   /**
    * The Topic was deleted, and its topic waits for the Cluster's deletion delay. `deletionPolicy` is Retain meanwhile,
    * so that an operator of 0.4.0, which ignores this field, keeps the topic.
@@ -38,6 +36,5 @@ export const isSameOwner = (a: ResourceOwner | undefined, b: ResourceOwner | und
   a?.namespace === b?.namespace &&
   a?.name === b?.name &&
   a?.deletionPolicy === b?.deletionPolicy &&
-  a?.omitsCopiedKeys === b?.omitsCopiedKeys &&
   a?.pendingDeletion?.deadlineMs === b?.pendingDeletion?.deadlineMs &&
   a?.lineage === b?.lineage;

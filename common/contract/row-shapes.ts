@@ -40,7 +40,6 @@ export const resourceOwner = object({
   deletionPolicy: oneOf("Delete", "Retain"),
   lineage: optional(text),
   pendingDeletion: optional(object({ sinceMs: Number.isFinite, deadlineMs: Number.isFinite })),
-  omitsCopiedKeys: mark,
 });
 export const topicOwner = resourceOwner;
 

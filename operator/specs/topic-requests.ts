@@ -106,9 +106,6 @@ function changedKeys(spec: TopicSpec, row: TopicRow): ConfigChange[] {
 const isOmitted = ({ config = {}, unmanagedConfig = [] }: TopicSpec, key: string): boolean =>
   !Object.hasOwn(config, key) && !unmanagedConfig.includes(key);
 
-export const omitsCopiedKeys = (spec: TopicSpec, { copiedConfig = {} }: TopicRow): boolean =>
-  Object.keys(copiedConfig).some((key) => isOmitted(spec, key));
-
 /** The protecting keys in which the topic matches `spec`, also by lacking them. */
 export function managedKeys(spec: TopicSpec, row: TopicRow): string[] {
   const { config } = validConfig(spec);

@@ -11,14 +11,7 @@ import {
   type TopicOverview,
 } from "../../ports/cluster-overview.ts";
 import type { ClusterResource, TopicResource } from "../../specs/custom-resources.ts";
-import {
-  managedKeys,
-  omitsCopiedKeys,
-  topicCreation,
-  type TopicUpdate,
-  topicUpdates,
-  validConfig,
-} from "../../specs/topic-requests.ts";
+import { managedKeys, topicCreation, type TopicUpdate, topicUpdates, validConfig } from "../../specs/topic-requests.ts";
 import { awaitsRacks } from "../cluster/plans/rack-plan.ts";
 import { awaitsNodes } from "../cluster/plans/spread-plan.ts";
 import { AWAITS_RESTORE, type ConflictAdvice, type ReferenceBlocker, referenceBlocker } from "../cluster-reference.ts";
@@ -169,10 +162,8 @@ function foreignOwner(
 
 function upkeep(
   { topic }: TopicObserved,
-  present: { row: TopicRow; partitions: PartitionHealth; owner: TopicOwner },
+  { row, partitions, owner }: { row: TopicRow; partitions: PartitionHealth; owner: TopicOwner },
 ): TopicRequest[] {
-  const { row, partitions } = present;
-  const owner: TopicOwner = { ...present.owner, ...(omitsCopiedKeys(topic.spec, row) && { omitsCopiedKeys: true }) };
   const ownership = { topicId: row.topicId, owner, managedKeys: managedKeys(topic.spec, row) };
   const requests: TopicRequest[] = [];
   if (!isSameOwner(row.owner, owner) || withoutKeptKeys(row, ownership.managedKeys) !== row) {

@@ -1,6 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
-import { needsMirroring } from "#contract/mirror.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { TopicSpec } from "../../resources/topic.ts";
 import { brokerWith, idOf, partitionWith, topicWith } from "../testing/fake-controls.ts";
@@ -101,14 +100,6 @@ describe("the Topic of a mirrored topic", () => {
     expect(statusOf(world)).toMatchObject({ mirror: state });
     expect(statusOf(world)).not.toHaveProperty("warning");
     expect(ready(world)).toMatchObject({ status: "True", reason });
-  });
-
-  test("prevents a rollback until it lists every copied key", async () => {
-    const world = await withTopic({}, promoted);
-    expect(needsMirroring(rowOf(world)!)).toBe(true);
-    edit(world, { unmanagedConfig: ["cleanup.policy"], config: { "retention.ms": "-1" } });
-    await world.pass(5000);
-    expect(needsMirroring(rowOf(world)!)).toBe(false);
   });
 
   test("applies a shorter retention with a warning, and adds no partitions", async () => {
