@@ -82,13 +82,14 @@ function plainType({ contentType = "", contentEncoding = "identity" }: BodyHeade
   return type;
 }
 
-/** The one of the `served` types that a request's Accept header ranks highest; the first if it has no preference. */
+/** The first of the `served` types that a request's Accept header allows. They all have the same body. */
 export function acceptedOf(accept: string | undefined, served: readonly string[]): string | ApiError {
   if (accept === undefined || accept.trim() === "") return served[0]!;
   // Clients add parameters such as `charset`, which the served types lack and would not match. Some clients put the
   // type of their produce requests into Accept, though responses hold no records.
   const ranges = accept.replace(PARAMETERS_BUT_Q, "").replace(EMBEDDED, V2);
-  return new Negotiator({ headers: { accept: ranges } }).mediaType([...served]) ?? notAcceptable(served.join(" or "));
+  const allowed = new Negotiator({ headers: { accept: ranges } }).mediaTypes([...served]);
+  return served.find((type) => allowed.includes(type)) ?? notAcceptable(served.join(" or "));
 }
 
 /** The type of an answer that is no stream. */

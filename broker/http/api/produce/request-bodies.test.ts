@@ -48,7 +48,7 @@ describe("the type of a body", () => {
     ["*/*", "application/vnd.kafka.v2+json"],
     ["application/json", "application/json"],
     ["application/vnd.kafka.binary.v2+json, application/json;q=0.5", "application/vnd.kafka.v2+json"],
-    ["application/vnd.kafka.v2+json;q=0.5, application/json", "application/json"],
+    ["application/json, text/plain, */*", "application/vnd.kafka.v2+json"],
     ["application/vnd.kafka.v2+json;q=0, */*", "application/vnd.kafka+json"],
     ["Application/JSON; charset=UTF-8; qs=0.5", "application/json"],
     ["text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2", "application/vnd.kafka.v2+json"],
