@@ -1,6 +1,8 @@
-import { keptVersionOf } from "#contract/control.ts";
+import type { BrokerId } from "#base/ids.ts";
+import { keptVersionOf, type Registration } from "#contract/control.ts";
 import { isNewer, type MetadataVersion } from "#contract/rows.ts";
 import type { ByteStream } from "#ports/network.ts";
+import { isOldBroker } from "../machine/old-brokers.ts";
 import { Session } from "../sessions/session.ts";
 
 /**
@@ -11,6 +13,7 @@ export class MetadataReports {
   readonly #reason: () => string;
   readonly #onNewest: () => void;
   readonly #open = new Set<Session>();
+  readonly #old = new Set<BrokerId>();
   #newest: MetadataVersion | null = null;
   #hasHeardBroker = false;
 
@@ -29,12 +32,15 @@ export class MetadataReports {
     return this.#hasHeardBroker && this.#newest === null;
   }
 
+  /** The brokers whose last registration was of an unsupported release. */
+  get oldBrokers(): BrokerId[] {
+    return [...this.#old];
+  }
+
   accept(stream: ByteStream): void {
     const session = new Session(stream, {
       onMessage: (from, message) => {
-        if (message.type === "register") this.#hasHeardBroker = true;
-        const kept = message.type === "register" ? keptVersionOf(message) : null;
-        if (kept !== null) this.#hear(kept);
+        if (message.type === "register") this.#hear(message);
         from.send({ type: "refused", code: "NOT_READY", reason: this.#reason(), controller: null });
         from.close();
       },
@@ -48,8 +54,12 @@ export class MetadataReports {
     this.#open.clear();
   }
 
-  #hear(version: MetadataVersion): void {
-    if (!isNewer(version, this.#newest)) return;
+  #hear(registration: Registration): void {
+    this.#hasHeardBroker = true;
+    if (isOldBroker(registration)) this.#old.add(registration.brokerId);
+    else this.#old.delete(registration.brokerId);
+    const version = keptVersionOf(registration);
+    if (version === null || !isNewer(version, this.#newest)) return;
     this.#newest = version;
     this.#onNewest();
   }

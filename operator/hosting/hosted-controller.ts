@@ -153,7 +153,7 @@ export class HostedController implements ControllerCalls {
   *overviewSteps(): Generator<void, ClusterOverview> {
     this.#look();
     const overview = this.#withProblem(yield* this.#inspector.overviewSteps());
-    const { refusal } = this.#oldBrokers;
+    const refusal = this.#refusal;
     return refusal === null ? overview : { ...overview, takeoverRefusal: refusal };
   }
 
@@ -224,6 +224,11 @@ export class HostedController implements ControllerCalls {
     this.#telling?.cancel();
     this.#ownerTimer?.cancel();
     await this.#end();
+  }
+
+  /** Without usable metadata, the brokers' registrations show their release. */
+  get #refusal(): string | null {
+    return this.#problem === null ? this.#oldBrokers.refusal : this.#oldBrokers.refusalFor(this.#reports.oldBrokers);
   }
 
   async #end(): Promise<void> {
@@ -307,7 +312,7 @@ export class HostedController implements ControllerCalls {
   #own(): void {
     this.#ownerTimer?.cancel();
     if (this.#options.isPaused === true) return;
-    if (this.#oldBrokers.refusal !== null) {
+    if (this.#refusal !== null) {
       this.#ownerTimer = this.#ports.clock.after(OWNER_AGAIN_MS, () => this.#own());
       return;
     }

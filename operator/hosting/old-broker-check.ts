@@ -31,7 +31,7 @@ export class OldBrokerCheck {
     return this.#refusal;
   }
 
-  /** Resolves once none of the brokers with old rows runs, or would start, from another image than the operator's. */
+  /** Resolves once none of the brokers with old rows is among `foreignBrokers`. */
   untilStopped(old: readonly BrokerId[]): Promise<void> {
     return new Promise((resolve) => {
       this.#waiting = { old, resolve };
@@ -39,12 +39,17 @@ export class OldBrokerCheck {
     });
   }
 
+  /** The refusal for these old brokers; null if none of them is known to be among `foreignBrokers`. */
+  refusalFor(old: readonly BrokerId[]): string | null {
+    const foreign = this.#host.foreignBrokers();
+    const running = foreign === "unknown" ? [] : old.filter((broker) => foreign?.includes(broker));
+    return running.length === 0 ? null : refusalOf(running.sort((a, b) => a - b));
+  }
+
   /** Call it when `foreignBrokers` may have changed. */
   update(): void {
-    const foreign = this.#host.foreignBrokers();
-    if (this.#waiting === null || foreign === "unknown") return;
-    const running = this.#waiting.old.filter((broker) => foreign?.includes(broker)).sort((a, b) => a - b);
-    const refusal = running.length === 0 ? null : refusalOf(running);
+    if (this.#waiting === null || this.#host.foreignBrokers() === "unknown") return;
+    const refusal = this.refusalFor(this.#waiting.old);
     if (refusal === null) {
       this.#waiting.resolve();
       this.#waiting = null;

@@ -39,7 +39,7 @@ export interface ClusterControlOptions {
   readonly size?: { readonly partitions: number; readonly brokers: number };
   /** Read when the controller starts. See `ControllerOptions.clientDnsCacheMs`. */
   readonly clientDnsCacheMs?: number;
-  /** The brokers that run, or would start, from another image than the operator's. Absent: none. */
+  /** The brokers that may run, or would start with, another release than the operator's. Absent: none. */
   readonly foreignBrokers?: readonly number[] | "unknown";
   /** Any text. When it changes, the controller is started anew. */
   readonly restart?: string | undefined;

@@ -1,5 +1,6 @@
 import type { Clock } from "#base/clock.ts";
 import type { BrokerId, Incarnation, StorageId } from "#base/ids.ts";
+import { ABILITIES } from "#contract/abilities.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ExchangeServer, Network } from "#ports/network.ts";
 import { isTargetInSync } from "../../controller/machine/reassignment.ts";
@@ -17,6 +18,8 @@ export interface BrokerProcess {
 export class SimulatedBrokers {
   /** How long a replica needs to catch up with its leader. */
   copyMs: (row: PartitionRow, broker: BrokerId) => number = () => 500;
+  /** The abilities of the brokers that start from now on. */
+  abilities: readonly string[] = ABILITIES;
   readonly #clock: Clock;
   readonly #metadata: MemoryMetadata;
   readonly #running = new Map<number, FakeBroker>();
@@ -49,7 +52,7 @@ export class SimulatedBrokers {
     for (const [id, process] of processes) {
       if (this.#running.has(id)) continue;
       const [incarnation, storageId] = [process.incarnation as Incarnation, process.storageId as StorageId];
-      const broker = new FakeBroker(id, { incarnation, storageId, device: storageId });
+      const broker = new FakeBroker(id, { incarnation, storageId, device: storageId, abilities: this.abilities });
       broker.logEnd = 0;
       broker.startAfter(this.#started);
       this.#started.push(broker);

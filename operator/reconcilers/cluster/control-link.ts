@@ -56,9 +56,9 @@ export class ControlLink {
     return this.#control;
   }
 
-  /** The controller has not read the metadata yet, and may find that brokers run an unsupported release. */
-  get mayDecline(): boolean {
-    return this.#hasForeignBrokers && this.#control?.hasStarted === false;
+  /** Brokers may run another release than the operator. See `foreignBrokersOf`. */
+  get hasForeignBrokers(): boolean {
+    return this.#hasForeignBrokers;
   }
 
   /** What was chosen for the Cluster at its making, for as long as its spec does not say; null: not known yet. */

@@ -30,7 +30,7 @@ import { ShownSuspects } from "./demotion/shown-suspects.ts";
 import { ReconciledMirror } from "./mirror/reconciled-mirror.ts";
 import { newerBackupExistsOf } from "./status/backup-status.ts";
 import { balancingEvent, hotPartitionWarning } from "./status/balancing-status.ts";
-import { clusterStatus, type StatusFacts } from "./status/cluster-conditions.ts";
+import { clusterStatus, inactiveControllerOf, type StatusFacts } from "./status/cluster-conditions.ts";
 import type { ClusterObserved, OperatorSettings } from "./observation/cluster-observed.ts";
 import { ClusterObserver } from "./observation/cluster-observer.ts";
 import { type ClusterFacts, planCluster } from "./plans/cluster-plan.ts";
@@ -42,7 +42,6 @@ import { type CertificatesObserved, ListenerCertificates } from "./certificates/
 import { recoveryRefusal } from "./status/recovery-request.ts";
 import { deadLetterWarning } from "./status/dead-letter-warning.ts";
 import { setAsideWarning } from "./status/set-aside-warning.ts";
-import { startingOf } from "./status/operator-conditions.ts";
 import { declinedCondition, statusBeforeTakeover } from "./status/takeover-status.ts";
 import { SecretWriter } from "./certificates/secret-writer.ts";
 import { presentReplicasOf, updateRevisionOf } from "./plans/stateful-set-plan.ts";
@@ -100,6 +99,7 @@ export class ReconciledCluster {
   #adminPassword: VerifiedPassword | null = null;
   #balancedLayout: string | null = null;
   readonly #sinceMs: number;
+  readonly #version: string;
 
   constructor(ports: ReconcilerPorts, caches: Caches, options: ReconciledClusterOptions) {
     const { uid, settings, onClusterUpdate, nodeRacks } = options;
@@ -126,6 +126,7 @@ export class ReconciledCluster {
     this.#runner = new ActionRunner(ports, caches, { applied: new ApplyMemory(), refusals: this.#refusals });
     this.#status = new StatusWriter(ports);
     this.#sinceMs = ports.clock.monotonic();
+    this.#version = settings.version;
   }
 
   /** Stops listening to the controller's commits. The controller keeps running. */
@@ -151,15 +152,21 @@ export class ReconciledCluster {
    * @returns null if the Cluster may be reconciled.
    */
   async #awaitTakeover(cluster: ClusterResource): Promise<Reconciled | null> {
-    const { control, mayDecline } = this.#link;
-    // A recovery from the brokers' metadata can be declined too, after the first controller has started.
-    const refusal = control?.condition === "starting" ? (await control.overview()).takeoverRefusal : undefined;
-    if (refusal === undefined && !mayDecline) return null;
+    const { control, hasForeignBrokers } = this.#link;
+    if (control === null || control.condition === "active") return null;
     const { clock } = this.#ports;
+    const overview = await control.overview();
+    const { takeoverRefusal: refusal } = overview;
+    const isEarly = clock.monotonic() - this.#sinceMs < TAKEOVER_MS;
+    // Without metadata, only the brokers' registrations show their release, and those take a moment to arrive.
+    const isUndecided = !control.hasStarted || (isEarly && overview.condition === "blocked");
+    // Only a full reconcile writes the version, so this version of the operator has passed this check before.
+    const isKnown = cluster.status?.["version"] === this.#version;
+    if (refusal === undefined && (isKnown || !hasForeignBrokers || !isUndecided)) return null;
     const waiting = { requeueAfterMs: WAITING_MS, hasFailed: false };
-    const isEarly = refusal === undefined && clock.monotonic() - this.#sinceMs < TAKEOVER_MS;
-    if (isEarly || control?.condition !== "starting") return waiting;
-    const ready = refusal === undefined ? startingOf(this.#observer.hostOf(control)) : declinedCondition(refusal);
+    const inactive = isEarly ? null : inactiveControllerOf(overview, { cluster, host: this.#observer.hostOf(control) });
+    const ready = refusal === undefined ? inactive : declinedCondition(refusal);
+    if (ready === null || overview.condition === "ended") return waiting;
     // StatusWriter emits an Event only for a condition that has changed.
     if (conditionOf(cluster, "Ready") === undefined) this.#answer(cluster, ready.reason, refusal ?? null);
     const now = timestamp(clock.now());

@@ -8,7 +8,10 @@ import { type BrokerPod, brokerPodOf } from "./pods.ts";
 
 export type Images = Pick<OperatorSettings, "image" | "brokerImage">;
 
-/** The ids of the brokers that run, or would start, from another image than the operator's own. */
+/**
+ * The ids of the brokers that may have another release than the operator: those that run, or would start, from another
+ * image, and those that are ready. A tag can be reused, but a ready broker has registered, so its row is current.
+ */
 export function foreignBrokersOf(cluster: ClusterResource, caches: Caches, images: Images): number[] | "unknown" {
   const name = objectNameOf(cluster);
   const unsynced = caches.unsyncedIn(name.namespace);
@@ -19,7 +22,7 @@ export function foreignBrokersOf(cluster: ClusterResource, caches: Caches, image
   const isOwn = ({ image, revision }: BrokerPod): boolean =>
     image === images.image || (hasOwnTemplate && revision === updateRevisionOf(statefulSet));
   const pods = caches.of("Pod", name).flatMap((pod) => brokerPodOf(pod) ?? []);
-  const running = pods.filter((pod) => !isOwn(pod)).map(({ broker }) => broker);
+  const running = pods.filter((pod) => pod.isReady || !isOwn(pod)).map(({ broker }) => broker);
   const byTemplate = hasOwnTemplate ? 0 : (replicasOf(statefulSet) ?? 0);
   const bySpec = (cluster.spec.image || images.brokerImage) === images.image ? 0 : cluster.spec.replicas;
   const starting = Array.from({ length: Math.max(byTemplate, bySpec) }, (_, id) => id);

@@ -99,6 +99,14 @@ function unready(observed: ClusterObserved): ConditionState | null {
     return condition("Unknown", "Starting", message);
   }
   if (status === null) return condition("Unknown", "Starting", "The cluster's controller has not started yet.");
+  return inactiveControllerOf(status, observed);
+}
+
+/** `Ready` of a Cluster whose controller is not active; null if it is. */
+export function inactiveControllerOf(
+  status: ClusterOverview,
+  observed: Pick<ClusterObserved, "host" | "cluster">,
+): ConditionState | null {
   switch (status.condition) {
     case "active":
       return null;
