@@ -85,11 +85,12 @@ export class PeerProbes {
     const reply = await this.#network.post(http, PEER_VIEW_PATH, request, { timeoutMs: sessionTimeoutMs });
     this.#inFlight.delete(id);
     const response = reply?.status === 200 && isPeerViewResponse(reply.body) ? reply.body : null;
-    if (response === null) return void this.#unreachable.add(id);
+    // A broker responds with 404 while it recovers its logs, which still shows that it is reachable.
+    if (response === null && reply?.status !== 404) return void this.#unreachable.add(id);
     this.onReceivedFrom(id);
     // Leaders change only while there is a controller.
-    if (!response.hasController) this.#probeAtMs = this.#nowMs + sessionTimeoutMs;
-    const { view } = response;
+    if (response?.hasController !== true) this.#probeAtMs = this.#nowMs + sessionTimeoutMs;
+    const view = response?.view ?? null;
     if (view !== null && isNewer(view.version, this.#view?.version ?? request.version)) this.#view = view;
     this.#options.onResponse();
   }

@@ -45,6 +45,7 @@ describe("a broker keeps serving", () => {
   });
 
   test.each([
+    ["is still recovering its logs", { status: 404, body: {} }],
     ["has newer metadata in which the broker still leads", newerView([REPLICATED, SINGLE])],
     ["has older metadata", newerView([], { isFenced: true, sequence: 0 })],
   ])("if its only reachable peer %s", async (_, reply) => {
