@@ -252,7 +252,7 @@ describe("disabling and deleting", () => {
 
 describe("brokers", () => {
   test.each([
-    [{}, "broker 3 has no object store, or runs a version without tiered storage"],
+    [{}, "broker 3 has no object store"],
     [withStore({ location: "s3://other" }), "broker 3 uses the object store s3://other"],
   ])("a broker without the store is rejected while a topic is tiered (%#)", async (different, has) => {
     const site = await Site.tiered();

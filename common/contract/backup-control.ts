@@ -110,8 +110,8 @@ export interface RestoreTopic {
   readonly point: PointRef;
   /** From the restore point's metadata. */
   readonly topic: BackedUpTopic;
-  /** Of the same metadata. Absent from a broker of 0.2.0. */
-  readonly defaults?: Pick<BackupMetadata, "brokerConfigs" | "staticConfig">;
+  /** Of the same metadata. */
+  readonly defaults: Pick<BackupMetadata, "brokerConfigs" | "staticConfig">;
   readonly newName: string;
   /** Random. The sender has pinned the point as `restorePinName(newTopicId)`, and unpins it if it is rejected. */
   readonly newTopicId: TopicId;

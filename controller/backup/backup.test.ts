@@ -177,7 +177,7 @@ describe("restoring one topic", () => {
   const topic = backedUpTopic("t", { owner, madeIn: "apps" });
   const request: RestoreTopic = {
     ...{ kind: "restoreTopic", point: POINT, topic, newName: "again", newTopicId },
-    ...{ leaderEpochMax: 3, hasHistory: false, validateOnly: false },
+    ...{ leaderEpochMax: 3, hasHistory: false, validateOnly: false, defaults: { brokerConfigs: [], staticConfig: {} } },
   };
   const unpins = [{ name: restorePinName(newTopicId), point: POINT }];
 

@@ -383,7 +383,8 @@ describe("a restore point with mirrored and promoted topics", () => {
     const cluster = await BackupCluster.of(BACKED_UP, [WITH_BOTH]);
     const topic = backedUpTopic("t", mirrored);
     const request = { point: POINT, topic, newName: "t", newTopicId: topic.topicId, leaderEpochMax: 1 };
-    await cluster.admin({ kind: "restoreTopic", ...request, hasHistory: false, validateOnly: false });
+    const defaults = { brokerConfigs: [], staticConfig: {} };
+    await cluster.admin({ kind: "restoreTopic", ...request, defaults, hasHistory: false, validateOnly: false });
     expect([cluster.topic().mirror, cluster.topic().copiedConfig]).toEqual([undefined, mirrored.copiedConfig]);
   });
 });

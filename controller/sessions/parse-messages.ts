@@ -190,9 +190,10 @@ const adminRequests: ChecksByTag<AdminRequest, "kind"> = {
     lost: lostRanges,
   }),
   restoreTopic: object({
-    defaults: optional(
-      object({ brokerConfigs: list(object({ broker: text, config: textMap })), staticConfig: optional(textMap) }),
-    ),
+    defaults: object({
+      brokerConfigs: list(object({ broker: text, config: textMap })),
+      staticConfig: optional(textMap),
+    }),
     point: pointRef,
     topic: backedUpTopic,
     newName: text,

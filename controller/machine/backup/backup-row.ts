@@ -36,8 +36,8 @@ export function backupLocation(state: State): string | BackupProblem {
   if (state.brokers.size === 0) return { reason: "WaitingForBrokers", message: "no broker has registered yet" };
   const old = [...state.brokers.values()].find((broker) => !can(broker, BACKUP));
   if (old !== undefined) {
-    const has = `broker ${old.id} has no object store, or runs a version without backup`;
-    return { reason: "WaitingForBrokers", message: `${has}; restart it with the store and this version, or remove it` };
+    const has = `broker ${old.id} has no object store`;
+    return { reason: "WaitingForBrokers", message: `${has}; restart it with the store, or remove it` };
   }
   const offer = storeOffer(state);
   if (offer.kind === "none") return { reason: "WaitingForBrokers", message: offer.reason };

@@ -17,11 +17,11 @@ export function backupMismatch(state: State, registration: Registration): string
   const { backup, restore, backupOptions } = state;
   const broker = `broker ${registration.brokerId}`;
   if (restore?.phase === "restoring" && !can(registration, restore.isInOwnStore ? AUTO_RESTORE : RESTORE_SOURCE)) {
-    const has = `${broker} has no restore source, or runs a version without restore`;
-    return `${has}, but the cluster has not copied its history yet; start it with the source and this version`;
+    const has = `${broker} has no restore source`;
+    return `${has}, but the cluster has not copied its history yet; start it with the source`;
   }
   if (backup === null || hasBackupStore(registration, backup.location)) return null;
-  const has = `${broker} does not use the object store ${backup.location}, or runs a version without backup`;
+  const has = `${broker} does not use the object store ${backup.location}`;
   const restoring = state.topics.values().find((topic) => topic.restore?.scope === "topic");
   if (restoring !== undefined) {
     return `${has}, but topic ${restoring.name} is being restored from that store; start the broker with it`;

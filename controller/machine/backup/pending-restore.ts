@@ -38,8 +38,8 @@ function checkObstacle({ brokers, backupOptions }: State): RestoreProblem | null
   }
   const old = brokers.values().find((broker) => !can(broker, AUTO_RESTORE));
   if (old !== undefined) {
-    const has = `broker ${old.id} has no object store, or runs a version that cannot look for a backup`;
-    return { reason: "BrokerUnsupported", message: `${has}; restart it with the store and this version` };
+    const has = `broker ${old.id} has no object store`;
+    return { reason: "BrokerUnsupported", message: `${has}; restart it with the store` };
   }
   if (brokers.values().some(({ isFenced }) => !isFenced)) return null;
   return { reason: "WaitingForBrokers", message: "no broker is running" };
@@ -64,8 +64,8 @@ export function importObstacle(state: State): RestoreProblem | null {
   const brokers = [...state.brokers.values()];
   const old = brokers.find((broker) => !needed.every((ability) => can(broker, ability)));
   if (old !== undefined) {
-    const has = `broker ${old.id} has no restore source, or runs a version without this kind of restore`;
-    return { reason: "BrokerUnsupported", message: `${has}; restart it with the source and this version` };
+    const has = `broker ${old.id} has no restore source`;
+    return { reason: "BrokerUnsupported", message: `${has}; restart it with the source` };
   }
   const liveCount = brokers.filter(({ isFenced }) => !isFenced).length;
   if (liveCount < options.brokerCount) {

@@ -20,8 +20,8 @@ export function decideTopicRestoreRequested(
   { request, start }: Extract<Event, { kind: "topicRestoreRequested" }>,
 ): Decision {
   const { point, newName, newTopicId, hasHistory, leaderEpochMax } = request;
-  const retained = request.defaults && withSourceRetention(state, request.defaults, [request.topic]);
-  const warnings = [...cappedWarning(state, [{ ...request.topic, name: newName }]), ...(retained?.warnings ?? [])];
+  const retained = withSourceRetention(state, request.defaults, [request.topic]);
+  const warnings = [...cappedWarning(state, [{ ...request.topic, name: newName }]), ...retained.warnings];
   const respond = (problem: Problem | null, changes: readonly Change[] = []): Decision => {
     const outcome = problem ?? { errorCode: kafkaErrors.NONE, errorMessage: null, warnings };
     return decided(changes, { kind: "admin", response: { kind: "restoreTopic", ...outcome } });
@@ -31,13 +31,7 @@ export function decideTopicRestoreRequested(
   if (problem !== null) return respond(problem);
   // No Topic resource manages the new topic. Under its old name, the namespace that created it may adopt it.
   // It is no mirror either: its leaders close the logs of a mirrored topic.
-  const {
-    owner: _,
-    mirror: _mirror,
-    closedLogs: _closedLogs,
-    madeIn,
-    ...unowned
-  } = retained?.topics[0] ?? request.topic;
+  const { owner: _, mirror: _mirror, closedLogs: _closedLogs, madeIn, ...unowned } = retained.topics[0]!;
   const claim = madeIn !== undefined && newName === unowned.name ? { madeIn } : {};
   const changes = restoredTopic(state, {
     topic: { ...unowned, ...claim, topicId: newTopicId, name: newName },
@@ -67,7 +61,7 @@ function problemOf(state: State, { topic, newName, newTopicId, leaderEpochMax }:
     return { errorCode: kafkaErrors.KAFKA_STORAGE_ERROR, errorMessage: `Retry later: ${offer.reason}` };
   }
   const errorMessage =
-    `Broker ${other.id} does not use the object store ${backup.location}, or runs a version without backup; ` +
-    "restart it with that store and this version, or remove it.";
+    `Broker ${other.id} does not use the object store ${backup.location}; ` +
+    "restart it with that store, or remove it.";
   return { errorCode: kafkaErrors.UNSUPPORTED_VERSION, errorMessage };
 }

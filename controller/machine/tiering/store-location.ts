@@ -50,7 +50,7 @@ export function storeOffer(state: State): StoreOffer {
   const other = brokers.find((one) => !can(one, TIERED_STORAGE) || one.objectStore?.location !== location);
   if (other !== undefined) {
     const has = `broker ${other.id} does not use the object store of broker ${first.id}, ${location}`;
-    return { kind: "none", reason: `${has}; restart it with that store and this version, or remove it` };
+    return { kind: "none", reason: `${has}; restart it with that store, or remove it` };
   }
   // A full store must not block a restore, which may read from that very store.
   const reachedWith = isPending(state.restore) ? [undefined, "QuotaExceeded"] : [undefined];
@@ -66,10 +66,7 @@ export function storeMismatch(state: State, registration: Registration): string 
   const { brokerId, objectStore } = registration;
   const { location } = topic.tiering;
   if (can(registration, TIERED_STORAGE) && objectStore?.location === location) return null;
-  const has =
-    objectStore === undefined
-      ? "has no object store, or runs a version without tiered storage"
-      : `uses the object store ${objectStore.location}`;
+  const has = objectStore === undefined ? "has no object store" : `uses the object store ${objectStore.location}`;
   const needs = `tiered topics such as ${topic.name} keep records in ${location}`;
   return `broker ${brokerId} ${has}, but ${needs}; start the broker with that store`;
 }

@@ -36,7 +36,10 @@ await writeMetadataFixture("backup-metadata.json", [
   after({ kind: "backupReviewed" }),
   after({
     kind: "topicRestoreRequested",
-    request: { kind: "restoreTopic", ...undo, leaderEpochMax: 0, hasHistory: false, validateOnly: false },
+    request: {
+      ...{ kind: "restoreTopic", ...undo, leaderEpochMax: 0, hasHistory: false, validateOnly: false },
+      defaults: { brokerConfigs: [], staticConfig: {} },
+    },
     start: 0,
   }),
   after({

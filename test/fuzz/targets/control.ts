@@ -69,7 +69,7 @@ const REQUESTS: Readonly<Record<AdminRequest["kind"], object>> = {
   },
   restoreTopic: {
     ...{ point, topic: backedUp, newName: "orders-2", newTopicId: topicId },
-    ...{ leaderEpochMax: 2, hasHistory: true, validateOnly },
+    ...{ leaderEpochMax: 2, hasHistory: true, validateOnly, defaults: { brokerConfigs: [] } },
   },
   resumeRetention: { topic: "orders" },
   alterMirror: {

@@ -156,8 +156,7 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
   const { cluster, pods } = observed;
   const status = observed.status!;
   const unrestored = unrestoredOf(restoreInputOf(observed));
-  if (unrestored !== null)
-    return { ...unrestored, message: `${unrestored.message}${podProblem(observed)}${imageHint(observed)}` };
+  if (unrestored !== null) return { ...unrestored, message: `${unrestored.message}${podProblem(observed)}` };
   if (health.offline.count > 0) return offlineConditionOf(health, { cluster: objectNameOf(cluster) });
   const awaited = awaitedStoreOf(health, { cluster: objectNameOf(cluster) });
   if (awaited !== null) return awaited;
@@ -193,12 +192,6 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
   // During a scale-down, the brokers that are leaving still count.
   const total = Math.max(wanted, replicasOf(observed.statefulSet) ?? 0, ready);
   return condition("True", "Serving", `${ready} of ${total} brokers are serving.`);
-}
-
-/** A broker of a release without restore exits, because it does not know the option. */
-function imageHint({ cluster, pods }: ClusterObserved): string {
-  const isSuspect = (cluster.spec.image ?? "") !== "" && pods.some(cannotStart);
-  return isSuspect ? " Check that spec.image is a version that supports restore." : "";
 }
 
 /** Excludes the pods of a just-deleted Cluster of the same name, which still serve but are about to be deleted. */
