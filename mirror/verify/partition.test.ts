@@ -123,8 +123,6 @@ test.each([
   ["!a1 abort", "!a1 abort close", 3, true, "Promoted"],
   ["a1", "a1 b1 close", 3, true, "ExtraRecords"],
   ["a1 b1", "", 3, false, "MissingRecords"],
-  ["a1", "a1 close x1", null, false, "Promoted"],
-  ["a1 b1", "a1 close x1", null, false, "NotVerified"],
 ])("source [%s] and target [%s], closed at %s (forced: %s), give [%s]", async (...row) => {
   const [source, target, closedEnd, isForced, expected] = row;
   expect(await reasonsOf(logsOf(source, target), { promotion: { closedEnd, isForced, timeMs: 0 } })).toBe(expected);

@@ -1,7 +1,7 @@
 import type { Semaphore } from "#base/semaphore.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { PromotionRow } from "#contract/mirror.ts";
-import { FORGET_PRODUCERS_EPOCH, readEndMarker } from "#protocol/records/end-marker.ts";
+import { readEndMarker } from "#protocol/records/end-marker.ts";
 import { baseOffsetOf } from "#protocol/records/record-batch.ts";
 import { BatchComparison, type Mismatch } from "./batch-comparison.ts";
 import { type Difference, different, documented, REMEDIES, type Subject, unverified } from "./differences.ts";
@@ -14,8 +14,8 @@ export interface PartitionPair {
   readonly logs: Both<Log>;
   /** The topic's effective settings. */
   readonly configs: Both<ConfigMap>;
-  /** `closedEnd` is the target's end offset after its closing markers; brokers of 0.4.0 do not report it. */
-  readonly promotion: (Pick<PromotionRow, "isForced" | "timeMs"> & { readonly closedEnd: number | null }) | null;
+  /** `closedEnd` is the target's end offset after its closing markers. */
+  readonly promotion: (Pick<PromotionRow, "isForced" | "timeMs"> & { readonly closedEnd: number }) | null;
 }
 
 export interface PartitionOptions {
@@ -114,14 +114,10 @@ async function firstUncopied(source: Log, closing: Range): Promise<number | null
   return isDeleted() ? closing.from : null;
 }
 
-/** The offsets of the abort markers with which the promotion closed the log; null if they cannot be found. */
-async function closingRange({ source, target }: Both<Log>, closedEnd: number | null): Promise<Range | null> {
+/** The offsets of the abort markers with which the promotion closed the log. */
+async function closingRange(target: Log, to: number): Promise<Range> {
   // An empty log gets no marker.
-  if ((closedEnd ?? Math.min(source.end, target.end)) === 0) return { from: 0, to: 0 };
-  if (closedEnd === null && (await markerAt(target, source.end))?.coordinatorEpoch !== FORGET_PRODUCERS_EPOCH) {
-    return null;
-  }
-  const to = closedEnd ?? source.end + 1;
+  if (to === 0) return { from: 0, to: 0 };
   let from = to - 1;
   while ((await markerAt(target, from - 1))?.isCommit === false) from--;
   return { from, to };
@@ -146,13 +142,9 @@ async function endDifference(pair: PartitionPair, closing: Range): Promise<Diffe
 
 /** Compares the offsets that both logs should have, and after a promotion their ends. @throws TidemarkError */
 export async function partitionDifferences(pair: PartitionPair, options: PartitionOptions): Promise<Difference[]> {
-  const { subject, logs, promotion } = pair;
+  const { logs, promotion } = pair;
   const end = Math.min(logs.source.end, logs.target.end);
   if (promotion === null) return commonDifferences(pair, end, options);
-  const closing = await closingRange(logs, promotion.closedEnd);
-  if (closing === null) {
-    const message = "the target has no closing marker at the source's end offset, and does not report where it is";
-    return [unverified(subject, message, "upgrade the target's brokers, and look for producers in the source")];
-  }
+  const closing = await closingRange(logs.target, promotion.closedEnd);
   return [...(await commonDifferences(pair, Math.min(end, closing.from), options)), await endDifference(pair, closing)];
 }

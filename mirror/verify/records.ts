@@ -100,7 +100,7 @@ export async function recordDifferences(
       new Log(side, ranges.get(place)![side], (range) => readers[side].read({ topic, topicId, partition, ...range }));
     const logs = { source: logOf("source", pair.source.sourceTopicId), target: logOf("target", pair.target.topicId) };
     // A partition that was added after the promotion has no copied records.
-    const closedEnd = pair.target.closedEnds === undefined ? null : (pair.target.closedEnds[partition] ?? 0);
+    const closedEnd = pair.target.closedEnds?.[partition] ?? 0;
     const promotion = pair.promotion && { ...pair.promotion, closedEnd };
     const options = { isFull, nowMs: clock.now(), keyScans, counts };
     const found = await partitionDifferences({ subject, logs, configs, promotion }, options);
