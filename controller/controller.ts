@@ -470,7 +470,6 @@ export class Controller {
     const active = this.#active;
     if (active === null) return;
     const { state } = active.queue;
-    // Connected brokers get no announcement: it would make a broker of an earlier release restart its registration.
     const present = active.sessions.present();
     const absent = [...state.brokers.values()].filter((broker) => !broker.isFenced && !present.has(broker.id));
     this.#announce(absent.map((broker) => broker.id));

@@ -11,7 +11,7 @@ import { isCopied } from "./records/copied-topics.ts";
 export async function checkTarget({ target, sourceClusterId, settings }: MirrorContext): Promise<void> {
   const status = await mirrorStatus(target);
   if (status === null) {
-    throw new TidemarkError("REFUSED", "the target does not support mirroring; it must be Tidemark, newer than 0.3.0");
+    throw new TidemarkError("REFUSED", "the target does not support mirroring; it must be Tidemark");
   }
   const other = status.topics.find((row) => isCopied(row, settings) && row.mirror?.sourceClusterId !== sourceClusterId);
   if (other === undefined) return;

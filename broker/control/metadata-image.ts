@@ -73,7 +73,7 @@ export class MetadataImage {
     return this.#version;
   }
 
-  /** The controller that made this version; undefined when it was of an earlier release. */
+  /** The controller that made this version; undefined if the stored metadata does not name it. */
   get writer(): string | undefined {
     return this.#writer;
   }

@@ -42,7 +42,7 @@ const offsetValue = {
   commitTimestamp: int64,
   expireTimestamp: int64.since(1).until(1).default(-1).ignorable(),
   topicId: topicId.since(4).tagged(0).ignorable(),
-  /** Tidemark's own field. Kafka's tools and version 0.4.0 skip it. */
+  /** Tidemark's own field. Kafka's tools skip it. */
   mark: struct(mirrorMark).since(4).nullable(4).default(null).tagged(10_000).ignorable(),
 };
 

@@ -38,7 +38,7 @@ export class RepairTransport {
     this.#supply = supply;
   }
 
-  /** Null if the broker is unreachable, is of a version without repair, or sends no valid response in time. */
+  /** Null if the broker is unreachable or sends no valid response in time. */
   async fetch(address: Address, fetch: RepairFetch): Promise<Supply | null> {
     if (this.#isStopped) return null;
     const result = await this.#ports.network.exchange(address, REPAIR_PATH, { timeoutMs: CONNECT_MS_MAX });

@@ -18,7 +18,7 @@ const CLIENT_OPTIONS = {
   retries: 4,
   retryDelayMs: 500,
 };
-const UNSUPPORTED = "the cluster does not support demotion: every broker must run Tidemark 0.6.0 or later";
+const UNSUPPORTED = "the cluster does not support demotion; it must be Tidemark";
 
 /**
  * Changes and observes the demotion of one broker. Requests go to that broker only after they have failed at every

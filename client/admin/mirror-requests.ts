@@ -20,7 +20,7 @@ import { type MirroredTopic, mirrorStatus } from "./mirror-status.ts";
 
 type Outcomes = Promise<readonly MirrorOutcome[]>;
 
-const UNSUPPORTED = "the target cluster does not support mirroring; it must be Tidemark, newer than 0.3.0";
+const UNSUPPORTED = "the target cluster does not support mirroring; it must be Tidemark";
 
 function alter(
   client: AdminClient,

@@ -36,7 +36,7 @@ export interface MirroredTopic {
   readonly copiedConfig: ConfigMap;
   /** By number. A partition is missing if no leader has reported it; a promoted topic has none. */
   readonly partitions: readonly MirroredPartition[];
-  /** By partition, the log end after the markers of the promotion. Brokers of 0.4.0 do not report it. */
+  /** By partition, the log end after the markers of the promotion. */
   readonly closedEnds?: readonly number[];
 }
 

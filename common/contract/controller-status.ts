@@ -92,7 +92,6 @@ export interface ControllerStatus extends ControllerStanding {
 export interface PartitionStatus extends PartitionRow {
   /** The brokers that the election waits for, and why. Absent while the partition has a leader. */
   readonly waitingFor?: readonly BrokerId[];
-  /** Also absent from controllers before 0.3.0. */
   readonly waitReason?: WaitReason;
 }
 

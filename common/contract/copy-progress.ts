@@ -10,7 +10,7 @@ export interface CopyProgress {
     readonly leaderEpoch: LeaderEpoch;
     /** The bytes that new replicas still lack, and the other out-of-sync replicas of the target. */
     readonly missing: readonly { readonly broker: BrokerId; readonly bytes: number }[];
-    /** In this partition epoch, all target replicas have synced what they copied. Older controllers ignore it. */
+    /** In this partition epoch, all target replicas have synced what they copied. */
     readonly syncedEpoch?: PartitionEpoch;
   }[];
   /** Absent: no throttle key has delayed a follower. */

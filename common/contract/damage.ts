@@ -19,7 +19,7 @@ export interface ReplicaDamage {
    * Absent: the replica is online.
    */
   readonly failure?: string;
-  /** Only in a row: its leader epoch before the controller recorded `failure`. A controller before 0.5.0 omits it. */
+  /** Only in a row: its leader epoch before the controller recorded `failure`. Absent if stored before 0.5.0. */
   readonly failureEpoch?: LeaderEpoch;
 }
 

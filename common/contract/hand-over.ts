@@ -25,7 +25,7 @@ export interface HandOver extends Attempt {
   readonly target: BrokerId;
   /**
    * The leader holds appends for that time instead, and sends `handOverProgress`. It never gives up by itself: the
-   * partition's new row or `handOverVoid` ends the hand-over. Brokers before 0.7.0 ignore the field.
+   * partition's new row or `handOverVoid` ends the hand-over.
    */
   readonly ultimatum?: Ultimatum;
 }

@@ -57,7 +57,7 @@ export const shownFailure = (mirror: TopicMirror | null | undefined): MirrorFail
 export const withShownFailure = (mirror: TopicMirror): TopicMirror =>
   mirror.stall === undefined ? mirror : { failure: mirror.stall, ...mirror };
 
-/** A change to the fields of `TopicMirror` that version 0.4.0 ignores. An omitted field stays unchanged. */
+/** A change to the stall, gaps or accepted issues of a `TopicMirror`. An omitted field stays unchanged. */
 export interface MirrorAnnotation {
   readonly topicId: TopicId;
   /** Null ends the stall. */

@@ -128,7 +128,7 @@ export interface RegistryOperations {
   deleteVersion: OfVersion & { readonly permanent?: boolean | undefined };
   getConfig: OfSetting & { readonly defaultToGlobal?: boolean | undefined };
   setConfig: OfSetting & { readonly level: CompatibilityLevel; readonly normalize?: boolean | undefined };
-  /** PUT /config without a level. Version 0.4.0 would store an unreadable record for such a `setConfig`. */
+  /** PUT /config without a level. */
   setNormalize: OfSetting & { readonly normalize: boolean };
   deleteConfig: OfSetting;
   getMode: OfSetting & { readonly defaultToGlobal?: boolean | undefined };

@@ -248,7 +248,7 @@ export interface MetadataRows {
   readonly promotions?: readonly PromotionRow[];
   /**
    * Whether healing is on while `replica.reassign.after.ms` is not set. Brokers only store it, for a recovery of the
-   * metadata. Absent in a delta, and from version 0.5.0 or earlier.
+   * metadata. Absent in a delta, and in metadata that 0.5.0 or earlier stored.
    */
   readonly healsByDefault?: boolean;
 }

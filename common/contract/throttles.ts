@@ -16,8 +16,8 @@ export const REPLICAS_KEYS: Readonly<Record<RateKey, string>> = {
 export const UNSET_THROTTLE_COMMAND = `tidemark configs unset --broker all ${LEADER_RATE_KEY}`;
 
 /**
- * The throttle of the running reassignment in bytes per second. A controller of 0.3.0 leaves the field in the row when
- * the reassignment ends, so it is ignored unless an administrator's reassignment is adding replicas.
+ * The throttle of the running reassignment in bytes per second. A row that 0.3.0 stored may have the field after the
+ * reassignment has ended, so it is ignored unless an administrator's reassignment is adding replicas.
  */
 export const moveThrottleOf = (row: Pick<PartitionRow, "adding" | "moveCause" | "moveThrottle">): number | undefined =>
   row.adding.length > 0 && row.moveCause === undefined ? row.moveThrottle : undefined;

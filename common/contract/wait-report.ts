@@ -39,7 +39,7 @@ export interface WaitReport {
   readonly cpuMs: number;
   /** The bytes of records that the broker exchanged with clients and other brokers. */
   readonly trafficBytes: number;
-  /** For each demoted broker, in the partitions that the reporter leads. Brokers before 0.7.0 omit it. */
+  /** For each demoted broker, in the partitions that the reporter leads. Absent if there are none. */
   readonly demotedLags?: readonly (ReplicaLag & { readonly broker: BrokerId })[];
 }
 

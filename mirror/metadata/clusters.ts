@@ -34,7 +34,7 @@ export async function sourceTopics(context: MirrorContext, names: readonly strin
 export async function targetStatus(target: AdminClient, names: readonly string[] | null = null): Promise<MirrorStatus> {
   const status = await mirrorStatus(target, names);
   if (status !== null) return status;
-  throw new TidemarkError("REFUSED", "the cluster does not support mirroring; it must be Tidemark, newer than 0.3.0");
+  throw new TidemarkError("REFUSED", "the cluster does not support mirroring; it must be Tidemark");
 }
 
 /** Whether this process is responsible for the topic. Another process may mirror other topics into the cluster. */

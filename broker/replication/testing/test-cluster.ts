@@ -43,7 +43,6 @@ export class TestCluster {
   /** What each broker may be fed with by all others. */
   takenBytesPerSecond = Number.MAX_SAFE_INTEGER;
   followersServeReads = true;
-  /** Of both sides of the streams that are opened from now on. */
   /** Every log conflict is resolved in favour of the leader, which is not asked. */
   leaderWinsConflicts = false;
   remoteTier: RemoteTier<Replica> | null = null;

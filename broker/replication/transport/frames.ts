@@ -298,7 +298,6 @@ function openedFields(frame: OpenedFrame): [number, number] {
     case "diverged":
       return [frame.end.epoch, frame.end.endOffset];
     case "restart":
-      // Versions before 0.7.0 send 0 in the first field, and ignore it.
       return [frame.deletedEpoch === undefined ? 0 : frame.deletedEpoch + 1, frame.logStart];
     case "refused":
       return [0, 0];

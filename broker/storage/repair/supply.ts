@@ -14,7 +14,7 @@ const SUPPLY_BYTES = 2 * 1024 * 1024;
 export interface SupplyRequest extends OffsetRange {
   /** The response should say how the transactions in its batches ended. */
   readonly withTransactions: boolean;
-  /** Requests the log start instead of batches. Version 0.2.0 ignores it. */
+  /** Requests the log start instead of batches. */
   readonly wantsStart?: boolean;
   /** Requests the batches that recovery has set aside, instead of those of the log. */
   readonly wantsStranded?: boolean;

@@ -61,7 +61,7 @@ export async function cpuProfile(
     throw new TidemarkError("PEER_UNREACHABLE", `broker ${broker} did not respond: ${reasonOf(error.cause)}`);
   });
   if (response === null) {
-    throw new TidemarkError("REFUSED", `broker ${broker} runs a version without CPU profiles; upgrade it`);
+    throw new TidemarkError("REFUSED", `broker ${broker} does not support CPU profiles; it must be Tidemark`);
   }
   if (response.profile.length > 0) return Buffer.from(response.profile).toString();
   throw new TidemarkError("REFUSED", `broker ${broker}: ${response.errorMessage ?? "the profiler has failed"}`);

@@ -22,7 +22,7 @@ const response = {
     /** `state`: repairing, waiting, noIntactCopy or failed. */
     replicas: array({ broker: int32, state: string, ranges }),
     noIntactCopy: ranges,
-    /** See `SkipAdvice`. Null from a broker before version 0.5.0. */
+    /** See `SkipAdvice`. */
     skippable: ranges.nullable().default(null).tagged(0),
     absentBrokers: array(int32).tagged(1),
   }),

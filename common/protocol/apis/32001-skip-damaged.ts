@@ -11,7 +11,7 @@ const request = {
   partition: partitionIndex,
   validateOnly: boolean,
   timeoutMs: int32,
-  /** Brokers that are down, and whose copies the skip does not wait for. Version 0.4.0 ignores the field. */
+  /** Brokers that are down, and whose copies the skip does not wait for. */
   declaredLost: array(int32).tagged(0),
 };
 

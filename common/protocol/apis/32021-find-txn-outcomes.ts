@@ -14,7 +14,7 @@ const request = {
     partition: int32,
     producerId: int64,
     producerEpoch: int16,
-    /** Always −1, with which a coordinator of 0.3.0 commits no transaction of version 1. Later versions ignore it. */
+    /** Always −1, and ignored. It is part of the format that 0.7.0 reads. */
     lastTimestampMs: int64.default(-1),
     topicId: topicId.tagged(0),
     firstOffset: int64.default(-1).tagged(1),

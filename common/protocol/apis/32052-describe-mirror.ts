@@ -40,7 +40,7 @@ const response = {
       heartbeatAgeMs: int64,
       hasOpenTransaction: boolean,
     }),
-    /** By partition, the log end after the markers of the promotion. Empty before it, and from brokers of 0.4.0. */
+    /** By partition, the log end after the markers of the promotion. Empty before it. */
     closedEnds: array(offset).default([]).tagged(0),
   }),
   /** Each is a `PromotionRow`. Its topic may have been deleted. */

@@ -31,7 +31,7 @@ export const stateBatchShape = {
 /** Tidemark's own tag: the leader epoch of the last write, or −1. */
 export const writerEpoch = leaderEpoch.default(-1).tagged(10_000);
 
-/** Tidemark's own tag: which state a leader has read, and bases its writes on. Version 0.6.0 omits and skips it. */
+/** Tidemark's own tag: which state a leader has read, and bases its writes on. */
 export const stateVersion = struct({ createdMs: int64, snapshotEpoch: int32 }).nullable().default(null).tagged(10_001);
 
 const request = {

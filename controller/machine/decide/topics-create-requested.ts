@@ -83,8 +83,8 @@ export function nameProblem(state: State, name: string): Problem | null {
 }
 
 /**
- * Brokers ask for coordinators' topics when the first group or transaction is looked for, those of older versions also
- * when a client names one: whatever they leave out or have wrong is put right here.
+ * Brokers ask for coordinators' topics when the first group or transaction is looked for, or when a client names one:
+ * whatever they leave out or have wrong is put right here.
  */
 function asWritten(state: State, topic: NewTopic): NewTopic {
   if (!isCoordinatorTopic(topic.name)) return topic;
