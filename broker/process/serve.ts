@@ -183,8 +183,7 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
   );
   broker = started;
   addCertificateMetrics(started.metrics, certificatesOf(options, certificates), () => nodeClock.now());
-  const stopApi = (): Promise<void> => closeApi(api, apiListener);
-  stopOnSignals(started, { kafka, http, stopApi, logger });
+  stopOnSignals(started, { kafka, http, stopApi: () => closeApi(api, apiListener), logger });
   collectWhenIdle(nodeClock, processWith(slabs));
   await started.start();
   if (apiListener !== null) api = await apiOf(started, options, logger);

@@ -74,7 +74,7 @@ async function isDeclined(context: Context, load: Load, installed: Step): Promis
 async function hasFailover(context: Context, load: Load): Promise<void> {
   const { kube } = context;
   await kube.condition("Cluster", CLUSTER, { type: "Ready" });
-  const [{ leader = -1 } = {}] = await context.partitions(load.target.topic, CLUSTER);
+  const leader = (await context.partitions(load.target.topic, CLUSTER))[0]?.leader ?? -1;
   const processes = await kube.brokerProcesses(CLUSTER);
   await killContainer(await kube.brokerPod(CLUSTER, leader));
   await until("the leader has restarted", async () => (await kube.brokerProcesses(CLUSTER)) !== processes, STEP);
