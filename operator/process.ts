@@ -32,7 +32,7 @@ import { clusterHostOf } from "./specs/certificates.ts";
 const RECONCILES_MS_MAX = 250;
 /** Time limit for blocking evictions at shutdown. The controllers still run meanwhile. */
 const BUDGETS_MS_MAX = 2000;
-/** For controllers to leave their metadata as earlier releases read it. The pod is killed after 15 s. */
+/** For controllers to empty their journals, which the next would replay. The pod is killed after 15 s. */
 const RETIRE_MS_MAX = 10_000;
 
 const die: Die = dieAs("operator");

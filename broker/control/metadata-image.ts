@@ -152,10 +152,7 @@ export class MetadataImage {
     return this.#brokerConfigs.get(broker) ?? NOTHING_SET;
   }
 
-  /**
-   * Users and rules; null before a controller has told any, which one of the first release never does. Its maps are
-   * replaced when something in them changes.
-   */
+  /** Users and ACLs; null before a controller has sent any. Its maps are replaced when something in them changes. */
   get security(): Security | null {
     return this.#security;
   }

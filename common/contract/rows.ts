@@ -231,10 +231,7 @@ export interface MetadataRows {
   readonly partitions: readonly PartitionRow[];
   readonly deletions: readonly DeletionRow[];
   readonly brokerConfigs: readonly BrokerConfigRow[];
-  /**
-   * Users and their rights. Absent in a delta: they are as they were. Absent in a snapshot: the controller is one of
-   * the first release and knows of none.
-   */
+  /** Users and ACLs. Absent in a delta that does not change them, and in a copy that the first release stored. */
   readonly security?: SecurityRows;
   /** Absent in a delta: they are as they were. Absent in a snapshot: the controller knows no quotas. */
   readonly quotas?: readonly QuotaRow[];
