@@ -28,7 +28,7 @@ import type { Election, ElectionHandlers } from "./ports/election.ts";
 import { CONTROLLERS, ReconcilerHost } from "./reconciler-host.ts";
 import { clusterHostOf } from "./specs/certificates.ts";
 
-/** A request to the API server that takes longer holds up nobody who waits for the next controller. */
+/** Time limit for running reconciles at shutdown, so that a slow API request does not delay the next controller. */
 const RECONCILES_MS_MAX = 250;
 /** Time limit for blocking evictions at shutdown. The controllers still run meanwhile. */
 const BUDGETS_MS_MAX = 2000;

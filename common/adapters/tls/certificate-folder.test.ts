@@ -54,7 +54,7 @@ test("a new certificate is used within five seconds", async () => {
   expect(later()).not.toBe(first);
 });
 
-test("if only one of certificate and key has changed, the earlier pair stays in force", async () => {
+test("if only one of certificate and key has changed, the previous pair is still used", async () => {
   const { folder, errors, later } = watched("half");
   const authority = await authorityOf("a");
   const files = await processFiles(authority);
