@@ -6,6 +6,7 @@ import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { LogFolders } from "../log-manager/log-folders.ts";
 import { extendLog, strandedSupply } from "../repair/log-extension.ts";
+import { PAGE_BYTES } from "../storage/damage/segment-survey.ts";
 import { DataFolder } from "../storage/directory/data-folder.ts";
 import { logName } from "../storage/files/file-names.ts";
 import { defaultLogConfig } from "../storage/log-config.ts";
@@ -246,6 +247,23 @@ test.each([
   const others = [await start(faulty), await start(await withLostWrites({ lost: [1] }))];
   await (await start(disk)).extend(others.map(({ source }) => source));
   expect(valuesOf([disk.contentOf(SEGMENT)!]).join("")).toBe(values);
+});
+
+test("another partition's batches in a synced page are kept, but supply no replica", async () => {
+  const [disk, other] = [new MemoryDisk(), new MemoryDisk()];
+  const count = Math.floor((1.9 * PAGE_BYTES) / BATCH_BYTES);
+  const { logs, append } = await start(disk);
+  const log = await append("a".repeat(count));
+  await log.flush();
+  await logs.checkpoint([{ ...NAME, log, highWatermark: log.logEnd }]);
+  await (await start(other)).append(["bbb", ..."b".repeat(count)]);
+  const content = disk.contentOf(SEGMENT)!.slice();
+  content.set(other.contentOf(SEGMENT)!.subarray(PAGE_BYTES, content.length), PAGE_BYTES);
+  await putFile(disk, logName(offset(0)), content);
+  const { pending, copies } = await start(disk);
+  expect(valuesOf(await pending.read(NAME, offset(count - 5)))).toEqual([]);
+  await pending.reportWithin(NAME, { from: offset(0), to: offset(count) });
+  expect((await copies()).reported).toMatch(/^b{40,}$/);
 });
 
 test.each([

@@ -34,6 +34,7 @@ export const seeds: readonly KnownSeed[] = [
   { seed: 9, story: "a restart forgot a failed fsync, because the fsync of the I/O error marker had failed too" },
   { seed: 270101146, story: "recovery kept a damaged segment end, and never synced the bytes after it" },
   { seed: 270101152, story: "a request to extend the best log was lost with its control stream, and not repeated" },
+  { seed: 270105073, story: "repair took another partition's batches from a pending copy of a misdirected page" },
   { seed: 168, story: "a marker that its coordinator had given up aborted a part of the producer's next transaction" },
   { seed: 351, story: "two batches around a gap confirmed each other's flipped epoch, which cost committed records" },
   { seed: 13, isDense: true, story: "repair could never copy a segment that had an unreadable page" },

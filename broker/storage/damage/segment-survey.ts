@@ -175,7 +175,11 @@ async function* plausiblePositions(
  * a page with valid batches of another partition, whose offsets and epochs may fit by chance. The batch that
  * leaves the page decides, so further damage to records within the page does not hide the intact batches before it.
  */
-async function leavesPage(file: ReadableFile, start: Place, { sizeBytes }: Expected): Promise<boolean> {
+export async function leavesPage(
+  file: ReadableFile,
+  start: Place,
+  { sizeBytes }: Pick<Expected, "sizeBytes">,
+): Promise<boolean> {
   const pageEnd = start.position - (start.position % PAGE_BYTES) + PAGE_BYTES;
   let { position, offset } = start;
   while (position <= pageEnd && position < sizeBytes) {

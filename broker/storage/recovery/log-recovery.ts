@@ -28,7 +28,7 @@ import { ProducerStates } from "../producers/producer-state.ts";
 import { type EpochCandidate, epochCandidates } from "./decide/epoch-evidence.ts";
 import { type PlannedLog, planStart } from "./decide/start-plan.ts";
 import { planState, type RecoveredState, type StatePlan } from "./decide/state-plan.ts";
-import { gapRules, planTail, type ScanResult, type TailPlan } from "./decide/tail-plan.ts";
+import { durableEndOf, gapRules, planTail, type ScanResult, type TailPlan } from "./decide/tail-plan.ts";
 import { readLogDirectory, type RecoveryOptions } from "./log-directory.ts";
 import { createLostSegment, createSegment, putFilesAway } from "./log-files.ts";
 import { UNLIMITED } from "./decide/log-marks.ts";
@@ -227,7 +227,8 @@ class LogRecovery {
 
   /** An intact batch after the end of the log may be the last copy of committed records. */
   async #keepStranded(end: LogEnd): Promise<void> {
-    await this.#options.keepStranded?.(strandedBatches(this.#folder, this.#segments, end));
+    const durableEnd = durableEndOf(this.#log);
+    await this.#options.keepStranded?.(strandedBatches(this.#folder, this.#segments, { end, durableEnd }));
   }
 
   async #scan(

@@ -1,5 +1,4 @@
 import { type Offset, plusRecords } from "#base/ids.ts";
-import type { DiskFile } from "#ports/disk.ts";
 import {
   BATCH_HEADER_BYTES,
   baseOffsetOf,
@@ -12,7 +11,7 @@ import {
   sizeBytesOf,
 } from "#protocol/records/record-batch.ts";
 import { startOf } from "../damage/indexed-place.ts";
-import { type Place, readAt, zeroingUnreadable } from "../damage/segment-survey.ts";
+import { leavesPage, type Place, readAt, type ReadableFile, zeroingUnreadable } from "../damage/segment-survey.ts";
 import type { LogFolder } from "../log-folder.ts";
 import { OFFSET_DELTA_MAX } from "../offset-delta.ts";
 import { BATCH_BYTES_MAX } from "../read/batch-scan.ts";
@@ -43,19 +42,29 @@ interface Found {
   readonly end: Place;
 }
 
-/** The batches with a valid CRC after the end of a recovered log, in file order. */
+/**
+ * The batches with a valid CRC after the end of a recovered log, in file order.
+ * @param durableEnd  no lost write explains a gap that starts below this offset
+ */
 export async function* strandedBatches(
   { shared }: LogFolder,
   segments: readonly Segment[],
-  end: LogEnd,
+  { end, durableEnd }: { end: LogEnd; durableEnd: number },
 ): AsyncGenerator<StrandedBatch> {
   for (const segment of segments.slice(segments.indexOf(end.segment))) {
     const file = await shared.disk.open(segment.path);
     if (file === null) continue;
     try {
       const start = segment === end.segment ? { position: end.position, offset: end.from } : startOf(segment);
-      const found = batchesIn(file, { position: start.position, from: segment.baseOffset });
-      for await (const batch of checkedByNeighbours(found, start)) {
+      const readable = zeroingUnreadable(retryingReads(file));
+      const { sizeBytes } = file;
+      const found = batchesIn(readable, { position: start.position, from: segment.baseOffset, sizeBytes });
+      // Damage may be a misdirected write, whose batches confirm each other within their page.
+      const mayBeForeign: ForeignTest = async (before, place) =>
+        before.position < place.position &&
+        before.offset < durableEnd &&
+        !(await leavesPage(readable, place, { sizeBytes }));
+      for await (const batch of checkedByNeighbours(found, start, mayBeForeign)) {
         const isRejected = end.hasRejectedEpoch === true && baseOffsetOf(batch, 0) === end.from;
         yield isRejected ? Object.assign(batch, { fitsNeighbours: false }) : batch;
       }
@@ -69,9 +78,13 @@ export async function* strandedBatches(
 const mayFollow = (end: Place, start: Place): boolean =>
   start.position === end.position ? start.offset === end.offset : start.offset > end.offset;
 
+/** Whether the batch at `place` may belong to another partition. @param before  the end of the last batch that fits */
+type ForeignTest = (before: Place, place: Place) => Promise<boolean>;
+
 async function* checkedByNeighbours(
   found: AsyncIterator<Found, undefined>,
   from: Place,
+  mayBeForeign: ForeignTest,
 ): AsyncGenerator<StrandedBatch> {
   let before = from;
   for (let one = (await found.next()).value; one !== undefined; ) {
@@ -79,8 +92,9 @@ async function* checkedByNeighbours(
     const sides: [Place, Place][] = [[before, one.start]];
     if (next !== undefined) sides.push([one.end, next.start]);
     const agreeing = sides.filter(([end, start]) => mayFollow(end, start));
-    const fitsNeighbours =
+    const hasFittingOffsets =
       agreeing.length === sides.length || agreeing.some(([end, start]) => end.position === start.position);
+    const fitsNeighbours = hasFittingOffsets && !(await mayBeForeign(before, one.start));
     if (fitsNeighbours) before = one.end;
     yield Object.assign(one.batch, { fitsNeighbours });
     one = next;
@@ -92,10 +106,12 @@ function foundAt(position: number, batch: Uint8Array): Found {
   return { batch, start: { position, offset: baseOffsetOf(batch, 0) }, end };
 }
 
-async function* batchesIn(file: DiskFile, start: { position: number; from: Offset }): AsyncGenerator<Found> {
-  const readable = zeroingUnreadable(retryingReads(file));
-  for (let { position } = start; position + BATCH_HEADER_BYTES <= file.sizeBytes; ) {
-    const restBytes = file.sizeBytes - position;
+async function* batchesIn(
+  readable: ReadableFile,
+  start: { position: number; from: Offset; sizeBytes: number },
+): AsyncGenerator<Found> {
+  for (let { position } = start; position + BATCH_HEADER_BYTES <= start.sizeBytes; ) {
+    const restBytes = start.sizeBytes - position;
     const block = await readAt(readable, position, Math.min(BLOCK_BYTES, restBytes));
     if (block.length < BATCH_HEADER_BYTES) return;
     let at = 0;

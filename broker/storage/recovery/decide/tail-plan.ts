@@ -49,9 +49,13 @@ export interface TailPlan<S> {
   readonly mustRescan: boolean;
 }
 
+/** No write below this offset can have been lost. */
+export const durableEndOf = (log: PlannedLog): number =>
+  log.hasPageCache === true && !hasFailed(log) ? Number.MAX_SAFE_INTEGER : log.syncedEnd;
+
 export function gapRules(log: PlannedLog): GapRules & VoteRules {
   const known = withRange(log.damaged, { from: FIRST_OFFSET, to: droppedEnd(log.tiers) });
-  const durableEnd = log.hasPageCache === true && !hasFailed(log) ? Number.MAX_SAFE_INTEGER : log.syncedEnd;
+  const durableEnd = durableEndOf(log);
   const ends = [log.trusted, log.checkpoint?.highWatermark, log.syncedEnd];
   return {
     wasDamaged: (range) => covers(known, range),
