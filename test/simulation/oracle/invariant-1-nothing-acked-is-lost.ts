@@ -48,7 +48,7 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
         noteLossyElection(partition, { atMs: facts.nowMs, knowsDeletions: knowsDeletions(facts, change) });
         if (offset !== null) tellExcused?.(partition, offset);
       }
-      if (hidesLoss(change, discarded.get(partition))) {
+      if (hidesLoss(facts, change, discarded.get(partition))) {
         facts.fail(1, `${partition.name}: an election discarded committed records, but is reported to have lost none`);
       }
       // A replica that has left the ISR and the ELR must have the committed records again before it returns.
@@ -74,18 +74,26 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
 interface DiscardedRecords {
   readonly leaderEpoch: number;
   readonly records: readonly LedgerRecord[];
+  /** The loss check has ended with `none`, and no later leader has been checked yet. */
+  awaitsLeader?: boolean;
 }
 
 /**
  * Whether the row wrongly reports that an election has lost nothing. The report is true if a later leader has every
- * discarded record, as when the elected replica lost power before it could lead.
+ * discarded record, as when the elected replica lost power before it could lead. Until the controller learns of that
+ * power loss, another eligible replica must have the records, and the next leader is checked.
  */
-function hidesLoss({ partition, before, after }: RowChange, discarded: DiscardedRecords | undefined): boolean {
+function hidesLoss(facts: Facts, { partition, before, after }: RowChange, discarded?: DiscardedRecords): boolean {
   const isCleared = (row: PartitionRow | null): boolean =>
     row?.lossCheck?.result === "none" && row.lossCheck.leaderEpoch === discarded?.leaderEpoch;
-  if (discarded === undefined || !isCleared(after) || isCleared(before)) return false;
-  const isRestored = (record: LedgerRecord): boolean => holdersOf(partition, record).includes(after.leader);
-  return after.leaderEpoch === discarded.leaderEpoch || !discarded.records.every(isRestored);
+  if (discarded === undefined || !isCleared(after)) return false;
+  const hasAll = (broker: number): boolean =>
+    discarded.records.every((record) => holdersOf(partition, record).includes(broker));
+  const isLaterLeader = after.leader >= 0 && after.leaderEpoch !== discarded.leaderEpoch;
+  if (isCleared(before) && !(discarded.awaitsLeader && isLaterLeader)) return false;
+  discarded.awaitsLeader = !isLaterLeader;
+  if (isLaterLeader) return !hasAll(after.leader);
+  return !facts.unsettled.has(after.leader) || !after.elr.some(hasAll);
 }
 
 type Election = RowChange & { readonly before: PartitionRow };
