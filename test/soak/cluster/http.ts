@@ -3,6 +3,8 @@ import { caCertificatesOf } from "../../../cli/local/tls-files.ts";
 import { ConsoleClient, type Reply } from "../../../console/server/testing/console-client.ts";
 import { type Cycle, step } from "./cycle.ts";
 
+const TOUCH_INTERVAL_MS = 1000;
+
 async function expectStatus(request: Promise<Reply>, accepted: readonly number[] = [200]): Promise<Reply> {
   const reply = await request;
   assert.ok(accepted.includes(reply.status), `status ${reply.status}: ${String(reply.bytes)}`);
@@ -42,11 +44,14 @@ export async function visitConsole({ deployment, login, name, number }: Cycle): 
   const browser = new ConsoleClient(deployment.consoleUrl);
   await expectStatus(browser.login({ kind: "password", username: login.username, password: login.password }));
   const live = await browser.stream("live.follow");
+  // As a browser does. On a busy machine, a visit outlasts the shortened idle timeout.
+  const activity = setInterval(() => void browser.call("session.touch").catch(() => undefined), TOUCH_INTERVAL_MS);
   try {
     await live.next();
     await expectStatus(browser.call("topics.partitions", { name, mayDescribeCluster: false }));
     await expectStatus(browser.call("records.describe", { topic: name, partition: 0, offset: 0 }));
   } finally {
+    clearInterval(activity);
     live.close();
   }
   if (number % 2 === 0) await expectStatus(browser.call("session.logout"));
