@@ -102,7 +102,7 @@ export async function run(cluster: ChaosCluster, { plan, random, client }: RunOp
     const first = plan.isLong ? await phase(setsOf(longLived), SURVIVORS_SHARE) : [];
     const second = await phase(setsOf([]), 1 - POWER_LOSS_SHARE);
     const last = await phase([power.faults(workers)], 1);
-    if (isTiered) await untilStartIsRemote(cluster);
+    if (isTiered) await untilStartIsRemote(cluster, plan.segmentBytes);
     return [...first, ...second, ...last];
   };
   const history = await record(cluster, { command: client, pauseMs: plan.pauseMs, rereads: true, strike: strikeAll });

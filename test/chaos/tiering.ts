@@ -81,22 +81,28 @@ export function storeFaults(cluster: ChaosCluster, store: S3Server): Faults {
   };
 }
 
+const hasFirstSegment = (directory: string): boolean => (segmentsIn(directory)[0]?.baseOffset ?? 0) === 0;
+
+const bytesAfterOldest = (directory: string): number =>
+  segmentsIn(directory)
+    .slice(1)
+    .reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+
 /** Afterwards, any read of the history's topic from its start goes through the store. */
-export const untilStartIsRemote = (cluster: ChaosCluster): Promise<true> =>
-  until(
-    "every replica has dropped its first segment",
-    () => historyReplicas(cluster.brokers).every((directory) => (segmentsIn(directory)[0]?.baseOffset ?? 0) > 0),
-    LIVENESS,
-  );
+export async function untilStartIsRemote(cluster: ChaosCluster, segmentBytes: number): Promise<void> {
+  const remaining = (): string[] => historyReplicas(cluster.brokers).filter(hasFirstSegment);
+  const shortestBytes = (): number => Math.min(...remaining().map(bytesAfterOldest));
+  // On a slow machine, the workload has not yet written enough for local retention to apply.
+  for (let bytes = shortestBytes(); bytes < LOCAL_RETENTION * segmentBytes; bytes = shortestBytes()) {
+    await until("the shortest partition grows", () => shortestBytes() > bytes, LIVENESS);
+  }
+  await until("every replica has dropped its first segment", () => remaining().length === 0, LIVENESS);
+}
 
 /** Retention removes only whole segments, so a replica may keep up to one segment more than its limit. */
 export const untilUploadsCatchUp = (cluster: ChaosCluster, segmentBytes: number): Promise<true> =>
   until(
     "every replica is within its local retention",
-    () =>
-      historyReplicas(cluster.brokers).every((directory) => {
-        const afterFirst = segmentsIn(directory).slice(1);
-        return afterFirst.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) <= LOCAL_RETENTION * segmentBytes;
-      }),
+    () => historyReplicas(cluster.brokers).every((one) => bytesAfterOldest(one) <= LOCAL_RETENTION * segmentBytes),
     LIVENESS,
   );
