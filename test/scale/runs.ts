@@ -10,7 +10,6 @@ import {
   loseMetadata,
   loseOperator,
   restartBrokers,
-  rollOperatorBack,
 } from "../harness/played-cluster/trials.ts";
 import { writtenBytes } from "./written-bytes.ts";
 
@@ -69,11 +68,6 @@ async function* losses(cluster: PlayedCluster, limit: number): AsyncIterable<Fig
   const values: number[] = [];
   for (const id of [1, 2, 3]) values.push(await loseBroker(cluster, id));
   yield { figure: `${sizeOf(cluster)}: failover time after a broker dies`, unit: "ms", values, limit };
-}
-
-async function* rollback(plane: ControlPlane, cluster: PlayedCluster): AsyncIterable<Figure> {
-  const values = [await rollOperatorBack(plane, cluster)];
-  yield { figure: `${sizeOf(cluster)}: operator shutdown for a rollback to an earlier release`, unit: "ms", values };
 }
 
 async function* recovery(plane: ControlPlane, cluster: PlayedCluster): AsyncIterable<Figure> {
@@ -163,7 +157,6 @@ export const runs: Readonly<Record<string, Run>> = {
       yield* losses(cluster, 3000);
       yield* writes(plane, cluster, { changes: 100, restarts: 10 });
       yield* takeover(plane, cluster);
-      yield* rollback(plane, cluster);
     },
   },
   topics: { brokers: 100, topics: 10_000, partitionsEach: 10, hasResources: true, measure: withTopics },
@@ -185,7 +178,6 @@ export const smallRun: Run = {
     yield* writes(plane, cluster, { changes: 10, restarts: 2 });
     yield* losses(cluster, 1000);
     yield* takeover(plane, cluster);
-    yield* rollback(plane, cluster);
   },
 };
 

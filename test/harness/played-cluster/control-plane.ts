@@ -108,7 +108,7 @@ export class ControlPlane implements Venue {
   /** One more operator; resolves when it is ready. */
   async startOperator(): Promise<OperatorProcess> {
     const name = `operator-${this.#operators.length}`;
-    await this.createOperatorPod({ name, image: IMAGE });
+    await this.#createOperatorPod(name);
     const [port = 0] = await freePorts(HOST, 1);
     const { flags = [], environment } = this.#options;
     const operator = new OperatorProcess({
@@ -133,10 +133,10 @@ export class ControlPlane implements Venue {
   }
 
   /** Operators look at each other's pods to see whether all are of one version. */
-  createOperatorPod({ name, image }: { name: string; image: string }): Promise<void> {
+  #createOperatorPod(name: string): Promise<void> {
     return this.create(`/api/v1/namespaces/${NAMESPACE}/pods`, {
       metadata: { name, labels: { "app.kubernetes.io/name": "operator", "app.kubernetes.io/instance": "tidemark" } },
-      spec: { containers: [{ name: "operator", image }] },
+      spec: { containers: [{ name: "operator", image: IMAGE }] },
     });
   }
 

@@ -83,10 +83,6 @@ export class OperatorProcess {
     return fetch(`http://${HOST}:${this.address.port}${page}`, { headers });
   }
 
-  signal(signal: "SIGSTOP" | "SIGCONT"): void {
-    this.#child.kill(signal);
-  }
-
   async end(signal: "SIGTERM" | "SIGKILL"): Promise<void> {
     this.#child.kill(signal);
     await this.#ended;

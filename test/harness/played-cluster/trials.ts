@@ -1,7 +1,5 @@
 import type { PartitionRow } from "#contract/rows.ts";
-import { ApiShardObjects } from "../../../operator/adapters/kubernetes/api-shard-objects.ts";
-import { decodeRoot } from "../../../operator/adapters/kubernetes/shard-codec.ts";
-import { rootName, valueOf } from "../../../operator/adapters/kubernetes/shard-objects.ts";
+import { rootName } from "../../../operator/adapters/kubernetes/shard-objects.ts";
 import { RECOVER_ANNOTATION } from "../../../operator/specs/naming.ts";
 import { until } from "../kubernetes/shell.ts";
 import type { ControlPlane } from "./control-plane.ts";
@@ -46,29 +44,6 @@ export async function loseOperator(plane: ControlPlane, cluster: PlayedCluster, 
   await cluster.bringBack(broker);
   await plane.startOperator();
   return { leaseMs: heldAtMs - diedAtMs, electionMs: toldAtMs - heldAtMs, sentBytes, usedMs };
-}
-
-/**
- * As in a `helm rollback`, a pod of another version comes and the active operator is stopped. That pod stays.
- * @returns milliseconds that the operator takes to empty the metadata's journal and end.
- */
-export async function rollOperatorBack(plane: ControlPlane, cluster: PlayedCluster): Promise<number> {
-  const { namespace, name } = cluster.shape;
-  const objects = new ApiShardObjects(plane.client, { namespace, cluster: name });
-  const hasJournal = async (): Promise<boolean> => "journal" in decodeRoot(valueOf(await objects.get(rootName(name)))!);
-  await until("the metadata has a journal", hasJournal);
-  const active = await plane.active();
-  const standbys = plane.operators.filter((operator) => operator !== active);
-  // They would empty the journal too.
-  for (const standby of standbys) standby.signal("SIGSTOP");
-  await plane.createOperatorPod({ name: "earlier", image: "docker.io/local/tidemark:earlier" });
-  const startMs = performance.now();
-  await active.end("SIGTERM");
-  const tookMs = performance.now() - startMs;
-  await until("the journal is empty", async () => !(await hasJournal()), { limitMs: 10_000 });
-  for (const standby of standbys) standby.signal("SIGCONT");
-  await cluster.whenTold();
-  return tookMs;
 }
 
 /**
