@@ -128,13 +128,6 @@ function checkLeaving(record: CommittedRecord, cause: string): void {
   if (!record.isReported && record.limit !== "sharedLoss") throw new Violation("reported", cause);
 }
 
-/** Whether the broker is down after a crash, and cannot tell if its log has lost records (limit 7). */
-export const isLossUndetectable = ({
-  outage,
-  checkpoint,
-  log,
-}: Pick<Broker, "outage" | "checkpoint" | "log">): boolean => outage === "crash" && checkpoint <= endOf(log);
-
 /** The leader has raised its high watermark from `previous`. */
 export function noteCommits(world: World, leader: Broker, previous: Offset): void {
   for (const record of recordsOf(leader.log).filter(({ offset }) => offset >= previous)) {
@@ -146,10 +139,7 @@ export function noteCommits(world: World, leader: Broker, previous: Offset): voi
     for (const replaced of world.ledger.filter(({ offset }) => offset === record.offset)) {
       checkLeaving(replaced, `broker ${leader.id} commits another record in place of ${nameOf(replaced)}`);
     }
-    // A follower's copy can vanish between its fetch and the commit that counts it.
-    const inSync = world.rowOf(leader).isr.map((id) => world.broker(id));
-    const hasVanished = inSync.some((one) => isLossUndetectable(one) && !has(one.log, record));
-    world.ledger = [...world.ledger, { ...record, hasVanished, isReported: false, limit: null }];
+    world.ledger = [...world.ledger, { ...record, hasVanished: false, isReported: false, limit: null }];
   }
 }
 

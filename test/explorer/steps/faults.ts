@@ -15,7 +15,6 @@ import type { Fault, Outage } from "../bounds.ts";
 import { PARTITION, registered } from "../controller.ts";
 import { endOf, has, intactRecordsOf, type Log, type RecordId, synced, truncated } from "../log.ts";
 import { applyRow, publishRow, submit } from "../metadata.ts";
-import { isLossUndetectable } from "../properties.ts";
 import { type Broker, emptyBroker, type Step, type World } from "../world.ts";
 import { setProgress } from "./leader.ts";
 
@@ -96,7 +95,7 @@ function remainsOf(log: Log, fault: Fault): Remains[] {
 function goDown(world: World, broker: Broker, remains: Remains & { checkpoint: Offset }): void {
   const { outage, log, stranded = [], checkpoint } = remains;
   const { id, missingEnd, wasSpare } = broker;
-  if (isLossUndetectable(remains)) {
+  if (outage === "crash" && checkpoint <= endOf(log)) {
     const hasVanished = (record: RecordId): boolean => has(broker.log, record) && !has(log, record);
     world.ledger = world.ledger.map((record) => (hasVanished(record) ? { ...record, hasVanished: true } : record));
   }
