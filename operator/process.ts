@@ -115,7 +115,7 @@ async function serve(
   );
 }
 
-/** The controllers end before the Lease is free, so that the next holder takes over stores that nobody writes. */
+/** Stops the controllers before it releases the Lease, so that they cannot write during the next takeover. */
 async function stop(
   signal: string,
   parts: {

@@ -85,7 +85,7 @@ export class ControlPlane implements Venue {
     return this.#operators.filter(({ isRunning }) => isRunning);
   }
 
-  /** Where the operators' Service sends the next connection: to each operator by turns. */
+  /** The target of the next connection to the operators' Service, in round-robin order. */
   service(): Address {
     const { operators } = this;
     return (operators[this.#dials++ % operators.length] ?? this.#operators[0]!).address;

@@ -88,7 +88,7 @@ export async function changeIsrs(cluster: PlayedCluster, count: number): Promise
   }
 }
 
-/** Restarts brokers by turns. Each hands over, stops, returns, joins its ISRs and gets its leaderships back. */
+/** A rolling restart: each broker shuts down gracefully, restarts, rejoins its ISRs and leads again. */
 export async function restartBrokers(cluster: PlayedCluster, count: number): Promise<void> {
   for (let made = 0; made < count; made++) {
     const broker = cluster.brokers[made % cluster.brokers.length]!;

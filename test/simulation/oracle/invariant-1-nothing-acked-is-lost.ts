@@ -15,7 +15,7 @@ import type { GoneRecord, ReplicaMirror } from "./replica-mirror.ts";
 
 /**
  * A record acked with acks=all is never lost while a replica that had it keeps its files. Checked where it is decided:
- * whoever may be elected without asking (in-sync and eligible leader replicas) holds every acked record, at each ack,
+ * every member of the ISR and the ELR must have every acknowledged record. That is checked at each acknowledgement,
  * at each change of a row, and at each change of a member's files. If any other replica is elected, the ledger
  * notes the records that it lacks, and ledger-verdict.ts judges them at the end of the run.
  * In a compacted topic the last record of each key counts, on each replica: see compacted-records.ts.
