@@ -110,6 +110,21 @@ test.each([
   expect([cluster.row().leader, extendFrom]).toEqual([-1, [haveAllReturned ? 2 : 3]]);
 });
 
+test.each([
+  ["clean if the extension reaches", 12, 0],
+  ["lossy if a gap separates the extended log from", 10, 1],
+])("the election of a crashed candidate is %s a last in-sync replica's stranded batches", async (_, logEnd, lossy) => {
+  const cluster = await afterOutage();
+  await restart(cluster, 1, {});
+  await restart(cluster, 2, { bootId: "boot-2", logEnd: 5, strandedEnd: 12 });
+  await restart(cluster, 3, { logEnd: 5 });
+  const best = cluster.broker(1);
+  const { query, partitions } = best.received.findLast((message) => message.type === "queryLogEnds")!;
+  best.say({ type: "logEnds", query, ends: [{ ...partitions[0], lastEpoch: 0, logEnd }] });
+  await cluster.pass(50);
+  expect([cluster.row().leader, cluster.controller.status().uncleanElections]).toEqual([1, lossy]);
+});
+
 /** Broker 2 was asked to extend its log with the batches of broker 1. */
 async function duringExtension(): Promise<TestCluster> {
   const cluster = await afterOutage();
