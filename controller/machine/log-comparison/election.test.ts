@@ -47,6 +47,35 @@ describe("a lossy election", () => {
   });
 });
 
+describe("a last in-sync replica with batches after a gap, beyond the log of the crashed candidate,", () => {
+  const log = records({ epoch: 0, end: 10, highWatermark: 5 });
+  const stranded = { ...records({ epoch: 0, end: 4 }), strandedEnd: offset(14) };
+
+  /** Brokers 1 and 2 were the last in-sync replicas. Broker 1 has crashed, and broker 2 has lost power. */
+  function afterOutage({ isSynced }: { isSynced: boolean }): Scenario {
+    const scenario = new Scenario();
+    const create = "create t on=1,2,3 min.insync.replicas=2";
+    const creation = isSynced ? [`${create} flush.messages=1`, "synced t-0"] : [create];
+    const outage = ["lost 3", "lost 2", "lost 1", "register 1 life=b", "register 2 life=b boot=2"];
+    for (const command of ["register 1", "register 2", "register 3", ...creation, ...outage]) scenario.run(command);
+    return scenario;
+  }
+
+  test("leaves a loss possible, whatever an absent replica reports later", () => {
+    const scenario = afterOutage({ isSynced: false });
+    scenario.reportLogs("t-0", { 1: log, 2: stranded }, "UncleanShutdown");
+    expect([...allPartitions(scenario.state)][0]!.row).toMatchObject({ leader: 1, lossCheck: { result: "possible" } });
+  });
+
+  test("does not make the election of a synced partition lossy", () => {
+    const scenario = afterOutage({ isSynced: true });
+    scenario.run("register 3 life=b");
+    scenario.reportLogs("t-0", { 1: log, 2: stranded, 3: log });
+    const { leader, lost, lossyEpoch } = [...allPartitions(scenario.state)][0]!.row;
+    expect({ leader, lost, lossyEpoch }).toEqual({ leader: 1, lost: [2], lossyEpoch: undefined });
+  });
+});
+
 /** Broker 1 was elected with the offsets below 20 while broker 2 was down. Broker 2 has returned since. */
 function afterLossyElection(): Scenario {
   const scenario = afterPowerLoss();

@@ -9,23 +9,14 @@ import { nextLeaderEpoch } from "../next-row/epochs.ts";
 import { settleMembership } from "../standing/elr.ts";
 import { withCompared, withComparedMembers, withoutLastMembers } from "../standing/transitions.ts";
 import { isShuttingDown, type State } from "../state.ts";
-import { continuesEmptied, greatestEnd, isCurrent, isLastIsrKnown } from "./best-log.ts";
-import type { Findings } from "./findings.ts";
+import { continuesEmptied, isCurrent, isLastIsrKnown } from "./best-log.ts";
+import { type Findings, omitsStrandedBatches } from "./findings.ts";
 import { compareEnds, epochsOf, provenDeletedEnd } from "./log-order.ts";
 import { checkOfElection } from "./loss-check.ts";
 
 /** Whether an ELR member has reported its log, and nothing casts doubt on the best log. Any other election is lossy. */
 export const isCleanElection = (findings: Findings): boolean =>
   findings.wait.reason === "UncleanShutdown" && findings.wait.brokers.length === 0 && !omitsStrandedBatches(findings);
-
-/**
- * Whether a last in-sync replica that may have lost records has batches beyond the best log, even after its extension.
- * They may be committed, because a crashed candidate can have lost its end unnoticed (docs/adr/0053).
- */
-function omitsStrandedBatches({ row, ends }: Findings): boolean {
-  const { logEnd } = greatestEnd(row, ends)!;
-  return ends.some(({ broker, strandedEnd = 0 }) => strandedEnd > logEnd && lastKnownElrOf(row).includes(broker));
-}
 
 /** What follows from electing `best`: the membership, the record of a possible loss, and a deletion that it missed. */
 export function rowAfterComparison(state: State, findings: Findings, best: ReplicaEnd): PartitionRow {

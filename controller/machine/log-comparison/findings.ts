@@ -1,6 +1,6 @@
 import { type BrokerId, FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
 import { type ElectionWait, electionWaitOf } from "#contract/election-wait.ts";
-import { canMembersConfirmEnd, isLastMember, isUncompared } from "#contract/replica-standing.ts";
+import { canMembersConfirmEnd, isLastMember, isUncompared, lastKnownElrOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ReplicaEnd } from "../events.ts";
 import { canReportEnd } from "../offline-partitions.ts";
@@ -72,4 +72,15 @@ export function extensionOf({ row, ends, wait }: Findings): { broker: BrokerId; 
   const best = greatestEnd(row, ends)!;
   const extendFrom = ends.filter(({ strandedEnd = 0 }) => strandedEnd > best.logEnd).map(({ broker }) => broker);
   return extendFrom.length === 0 ? null : { broker: best.broker, extendFrom };
+}
+
+/**
+ * Whether a last in-sync replica that may have lost records has batches beyond the best log. They may be committed,
+ * because a crashed candidate can have lost its unsynced end unnoticed (docs/adr/0053).
+ */
+export function omitsStrandedBatches({ row, ends }: Findings): boolean {
+  // A synced candidate has every committed record, so the batches are the unacknowledged end of a torn log.
+  if (row.synced || row.awaitsRestore === true) return false;
+  const { logEnd } = greatestEnd(row, ends)!;
+  return ends.some(({ broker, strandedEnd = 0 }) => strandedEnd > logEnd && lastKnownElrOf(row).includes(broker));
 }

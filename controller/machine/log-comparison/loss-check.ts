@@ -6,7 +6,7 @@ import { comparedReplicas, suspectedLossOf } from "#contract/replica-standing.ts
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ReplicaEnd } from "../events.ts";
 import { isAlive, type State } from "../state.ts";
-import type { Findings } from "./findings.ts";
+import { type Findings, omitsStrandedBatches } from "./findings.ts";
 import { containsEnd } from "./log-order.ts";
 
 /* The transitions of a row's `lossCheck` (docs/adr/0043). Every doubt ends a check with the result `possible`. */
@@ -14,9 +14,10 @@ import { containsEnd } from "./log-order.ts";
 /** The check of a lossy election. It is pending if the absent replicas could have made the election clean. */
 export function checkOfElection(
   state: State,
-  { row, ends, wait }: Findings,
+  findings: Findings,
   { best, leaderEpoch }: { best: ReplicaEnd; leaderEpoch: LeaderEpoch },
 ): LossCheck {
+  const { row, ends, wait } = findings;
   const absent = comparedReplicas(row).filter((id) => !ends.some(({ broker }) => broker === id));
   // A broker with a session learns of the election at once, although it has not reported its log.
   const isWitness = (id: BrokerId): boolean => !isAlive(state, id) && suspectedLossOf(row, id) === "none";
@@ -27,6 +28,7 @@ export function checkOfElection(
     absent.length > 0 &&
     absent.every(isWitness) &&
     !isDamaged(row, broker) &&
+    !omitsStrandedBatches(findings) &&
     highWatermark !== undefined &&
     row.awaitsRestore !== true &&
     !hasEarlierLoss;
