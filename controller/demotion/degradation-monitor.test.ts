@@ -298,6 +298,15 @@ describe("an automatic demotion", () => {
     expect(cluster.demotedIds).toEqual([2]);
   });
 
+  test.each([
+    ["is kept if another broker's disk is less slow, but delays its link as long", 800, [1]],
+    ["is reverted if another broker's disk is as slow", 2000, []],
+  ])("%s", async (_, diskWaitMs, demoted) => {
+    const cluster = await withDemotedBroker();
+    await cluster.report({ 1: SLOW_DISK, 2: { diskWaitMs }, 3: waitsFor([2], 1800) }, 8000);
+    expect(cluster.demotedIds).toEqual(demoted);
+  });
+
   test("continues through one long pause of another broker", async () => {
     const cluster = await withDemotedBroker();
     const { 1: demotion } = cluster.demotions;

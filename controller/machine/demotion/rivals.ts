@@ -49,11 +49,17 @@ export function outcomeOf(seen: ClusterWaits, incumbent: Incumbent, { suspects, 
   if (isFarSlower || (doubt === "Busy" && isSlow(seen, broker))) return "keep";
   if (doubt !== null) return reversal;
   // The slowness of a broker's own disk or process did not move to the rivals, so they have a second fault.
-  const hasOwnFault = ownWaits.some(({ reason }) => reason !== "SlowReplication");
-  if (hasFailed && !hasOwnFault) return "backOff";
+  const [ownFaultMs, rivalFaultMs] = [longestLocalWaitMs(ownWaits), longestLocalWaitMs(rivalWaits)];
+  if (hasFailed && ownFaultMs === 0) return "backOff";
   if (isSlower(rivalMs, { thanMs: ownMs })) return "swap";
-  return hasFailed && !isSlower(ownMs, { thanMs: rivalMs }) ? "backOff" : "keep";
+  // A wait on a link can span several of the rival's writes, and would span as many of the demoted broker's.
+  const hasWorseFault = rivalFaultMs > 0 && isSlower(ownFaultMs, { thanMs: rivalFaultMs });
+  return hasFailed && !isSlower(ownMs, { thanMs: rivalMs }) && !hasWorseFault ? "backOff" : "keep";
 }
+
+/** The longest wait for a broker's own disk or process; 0 if there is none. */
+const longestLocalWaitMs = (waits: readonly SlowWait[]): number =>
+  longestWaitMs(waits.filter(({ reason }) => reason !== "SlowReplication"));
 
 /** Empty once the demoted broker has recovered. An expired session is a finished pause. */
 function currentWaitsOf(seen: ClusterWaits, broker: BrokerId): SlowWait[] {
