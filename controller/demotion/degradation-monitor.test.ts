@@ -14,6 +14,12 @@ describe("the verdict", () => {
     ["a follower that two leaders await", { 2: waitsFor([1]), 3: waitsFor([1]) }, "SlowReplication", [2, 3]],
     ["a leader that awaits both followers", { 1: waitsFor([2, 3]) }, "SlowReplication", [2, 3]],
     ["the awaited end of one link", { 3: waitsFor([1]) }, "SlowReplication", [3]],
+    [
+      "the end of one link that briefly delays another",
+      { 1: waitsFor([2]), 3: waitsFor([1], 200) },
+      "SlowReplication",
+      [2],
+    ],
     ["a slow disk under moderate load", { 1: { ...SLOW_DISK, trafficBytes: 4e6 } }, "SlowDisk", []],
     ["a hung disk, whatever the load", { 1: { diskWaitMs: 9000, cpuMs: 500 } }, "SlowDisk", []],
   ])("demotes for %s", async (_, waits, reason, peers) => {

@@ -104,11 +104,12 @@ function candidatesOf(observed: Observations, { broker, peers }: Verdict["suspec
 function suspectsOf(observed: Observations): Verdict["suspects"] {
   const sinceMs = observed.nowMs - WINDOW_MS;
   const suspects: Verdict["suspects"][number][] = [];
+  const waiters = usualWaitersOf(observed);
   let remaining = observed.waits;
   while (suspects.length < SUSPECTS_MAX) {
     const [worst] = [...byBroker(remaining)]
       .filter(([, waits]) => slowTimeMs(waits, sinceMs) >= SUSPECT_MS)
-      .map(([broker, waits]) => blameOf(broker, waits, sinceMs))
+      .map(([broker, waits]) => blameOf(broker, waits, { sinceMs, waiters: waiters.get(broker) ?? [] }))
       .sort((a, b) => compareBlame(observed, a, b));
     if (worst === undefined) break;
     suspects.push({ broker: worst.broker, ...evidenceOf(worst.broker, worst.waits, sinceMs) });
@@ -126,23 +127,48 @@ function byBroker(waits: readonly SlowWait[]): Map<BrokerId, SlowWait[]> {
   return groups;
 }
 
+/** By broker: the peers that have waited for it in most of their recent reports, if only briefly. */
+function usualWaitersOf({ brokers, waits, nowMs }: Observations): Map<BrokerId, BrokerId[]> {
+  const waiters = new Map<BrokerId, BrokerId[]>();
+  if (waits.length === 0) return waiters;
+  for (const { id, reports } of brokers) {
+    const recent = reports.filter(({ atMs }) => atMs > nowMs - SUSPECT_MS);
+    const peerWaits = recent.flatMap(({ peers }) => peers);
+    for (const [peer, { length }] of Map.groupBy(peerWaits, ({ broker }) => broker)) {
+      if (2 * length > recent.length) getOrCreate(waiters, peer, () => []).push(id);
+    }
+  }
+  return waiters;
+}
+
 interface Blame {
   readonly broker: BrokerId;
   readonly waits: readonly SlowWait[];
   /** The slow time of the broker itself, plus that of each of its links. */
   readonly explainedMs: number;
+  /** A peer without a slow link to the broker usually waits for it too. */
+  readonly delaysOtherLink: boolean;
   readonly isAwaited: boolean;
 }
 
-function blameOf(broker: BrokerId, waits: readonly SlowWait[], sinceMs: number): Blame {
+function blameOf(
+  broker: BrokerId,
+  waits: readonly SlowWait[],
+  { sinceMs, waiters }: { sinceMs: number; waiters: readonly BrokerId[] },
+): Blame {
   const byLink = Map.groupBy(waits, (wait) => otherEnd(wait, broker));
   const explainedMs = byLink.values().reduce((sumMs, link) => sumMs + slowTimeMs(link, sinceMs), 0);
-  return { broker, waits, explainedMs, isAwaited: waits.some(({ awaited }) => awaited === broker) };
+  const delaysOtherLink = waiters.some((peer) => !byLink.has(peer));
+  return { broker, waits, explainedMs, delaysOtherLink, isAwaited: waits.some(({ awaited }) => awaited === broker) };
 }
 
-/** Both ends explain a single slow link equally. The awaited end comes first, or else the end with fewer leaders. */
+/**
+ * Both ends explain a single slow link equally. Packet loss can stall one connection of a broker and only delay its
+ * others, so the end that delays another link comes first; then the awaited end; then the end with fewer leaders.
+ */
 const compareBlame = (observed: Observations, a: Blame, b: Blame): number =>
   b.explainedMs - a.explainedMs ||
+  Number(b.delaysOtherLink) - Number(a.delaysOtherLink) ||
   Number(b.isAwaited) - Number(a.isAwaited) ||
   observed.leaderCount(a.broker) - observed.leaderCount(b.broker) ||
   a.broker - b.broker;
