@@ -42,6 +42,7 @@ const KNOWN_SEEDS: Readonly<Record<string, readonly KnownSeed[]>> = {
   tiering: tieredSeeds,
   "wal+damage": damagedWalSeeds,
   // A few fresh seeds may lack the events that the checks of coverage require.
+  healing: [{ seed: 8, story: "a broker that never returns" }],
   "healing+damage": [{ seed: 1, story: "healing moves" }],
   schemas: [{ seed: 2, story: "a rewritten registry" }],
   "small-thresholds": [
