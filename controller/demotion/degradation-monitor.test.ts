@@ -14,12 +14,6 @@ describe("the verdict", () => {
     ["a follower that two leaders await", { 2: waitsFor([1]), 3: waitsFor([1]) }, "SlowReplication", [2, 3]],
     ["a leader that awaits both followers", { 1: waitsFor([2, 3]) }, "SlowReplication", [2, 3]],
     ["the awaited end of one link", { 3: waitsFor([1]) }, "SlowReplication", [3]],
-    [
-      "the end of one link that briefly delays another",
-      { 1: waitsFor([2]), 3: waitsFor([1], 200) },
-      "SlowReplication",
-      [2],
-    ],
     ["a slow disk under moderate load", { 1: { ...SLOW_DISK, trafficBytes: 4e6 } }, "SlowDisk", []],
     ["a hung disk, whatever the load", { 1: { diskWaitMs: 9000, cpuMs: 500 } }, "SlowDisk", []],
   ])("demotes for %s", async (_, waits, reason, peers) => {
@@ -99,6 +93,17 @@ describe("the verdict", () => {
       await cluster.report(slowest, 9000);
       expect(cluster.demotedIds).toEqual([1]);
     });
+  });
+
+  test.each([
+    ["the waiting end, if a third broker has begun to wait briefly for it", {}, waitsFor([1], 200), [1]],
+    ["the awaited end, if that third broker has always waited", { 3: waitsFor([1], 200) }, waitsFor([1], 200), [2]],
+    ["the awaited end, if that third broker waits for several peers", {}, waitsFor([1, 4], 200), [2]],
+  ])("of one slow link, demotes %s", async (_, before, third, demoted) => {
+    const cluster = await DegradedCluster.started(5);
+    await cluster.report(before, 15_000);
+    await cluster.report({ 1: waitsFor([2]), 3: third }, 6000);
+    expect(cluster.demotedIds).toEqual(demoted);
   });
 
   test("demotes the end with fewer leaders if both ends of one link wait", async () => {
@@ -305,11 +310,12 @@ describe("an automatic demotion", () => {
   });
 
   test.each([
-    ["is kept if another broker's disk is less slow, but delays its link as long", 800, [1]],
-    ["is reverted if another broker's disk is as slow", 2000, []],
-  ])("%s", async (_, diskWaitMs, demoted) => {
+    ["is kept if another broker's disk is less slow, and its link nearly as slow", 800, 1800, [1]],
+    ["is reverted if another broker's disk is less slow, but its link slower", 800, 2500, []],
+    ["is reverted if another broker's disk is as slow", 2000, 1800, []],
+  ])("%s", async (_, diskWaitMs, linkWaitMs, demoted) => {
     const cluster = await withDemotedBroker();
-    await cluster.report({ 1: SLOW_DISK, 2: { diskWaitMs }, 3: waitsFor([2], 1800) }, 8000);
+    await cluster.report({ 1: SLOW_DISK, 2: { diskWaitMs }, 3: waitsFor([2], linkWaitMs) }, 8000);
     expect(cluster.demotedIds).toEqual(demoted);
   });
 

@@ -53,7 +53,7 @@ export function outcomeOf(seen: ClusterWaits, incumbent: Incumbent, { suspects, 
   if (hasFailed && ownFaultMs === 0) return "backOff";
   if (isSlower(rivalMs, { thanMs: ownMs })) return "swap";
   // A wait on a link can span several of the rival's writes, and would span as many of the demoted broker's.
-  const hasWorseFault = rivalFaultMs > 0 && isSlower(ownFaultMs, { thanMs: rivalFaultMs });
+  const hasWorseFault = ownMs >= rivalMs && rivalFaultMs > 0 && isSlower(ownFaultMs, { thanMs: rivalFaultMs });
   return hasFailed && !isSlower(ownMs, { thanMs: rivalMs }) && !hasWorseFault ? "backOff" : "keep";
 }
 

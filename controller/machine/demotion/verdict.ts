@@ -4,6 +4,7 @@ import { getOrCreate } from "#base/maps.ts";
 import { HEARTBEAT_INTERVAL_MS } from "#contract/control.ts";
 import type { DemotionObstacle, Evidence } from "#contract/demotion.ts";
 import { OUTLIER_FACTOR, type WaitReport } from "#contract/wait-report.ts";
+import { isNewDelay, soleWaitersOf } from "./brief-delays.ts";
 import { evidenceOf, involves, longestWaitMs, otherEnd, type SlowWait, slowPeriods, slowTimeMs } from "./slow-waits.ts";
 
 /** A broker is suspect if it was slow for `SUSPECT_MS` of the last `WINDOW_MS`, continuously or not. */
@@ -104,12 +105,16 @@ function candidatesOf(observed: Observations, { broker, peers }: Verdict["suspec
 function suspectsOf(observed: Observations): Verdict["suspects"] {
   const sinceMs = observed.nowMs - WINDOW_MS;
   const suspects: Verdict["suspects"][number][] = [];
-  const waiters = usualWaitersOf(observed);
+  if (observed.waits.length === 0) return suspects;
+  const waiters = soleWaitersOf(observed.brokers, observed.nowMs - SUSPECT_MS);
   let remaining = observed.waits;
   while (suspects.length < SUSPECTS_MAX) {
     const [worst] = [...byBroker(remaining)]
       .filter(([, waits]) => slowTimeMs(waits, sinceMs) >= SUSPECT_MS)
-      .map(([broker, waits]) => blameOf(broker, waits, { sinceMs, waiters: waiters.get(broker) ?? [] }))
+      .map(([broker, waits]) => ({
+        ...blameOf(broker, waits, sinceMs),
+        delaysOtherLink: waiters.get(broker)?.some((waiter) => isNewDelay(waiter, broker, waits)) === true,
+      }))
       .sort((a, b) => compareBlame(observed, a, b));
     if (worst === undefined) break;
     suspects.push({ broker: worst.broker, ...evidenceOf(worst.broker, worst.waits, sinceMs) });
@@ -127,39 +132,20 @@ function byBroker(waits: readonly SlowWait[]): Map<BrokerId, SlowWait[]> {
   return groups;
 }
 
-/** By broker: the peers that have waited for it in most of their recent reports, if only briefly. */
-function usualWaitersOf({ brokers, waits, nowMs }: Observations): Map<BrokerId, BrokerId[]> {
-  const waiters = new Map<BrokerId, BrokerId[]>();
-  if (waits.length === 0) return waiters;
-  for (const { id, reports } of brokers) {
-    const recent = reports.filter(({ atMs }) => atMs > nowMs - SUSPECT_MS);
-    const peerWaits = recent.flatMap(({ peers }) => peers);
-    for (const [peer, { length }] of Map.groupBy(peerWaits, ({ broker }) => broker)) {
-      if (2 * length > recent.length) getOrCreate(waiters, peer, () => []).push(id);
-    }
-  }
-  return waiters;
-}
-
 interface Blame {
   readonly broker: BrokerId;
   readonly waits: readonly SlowWait[];
   /** The slow time of the broker itself, plus that of each of its links. */
   readonly explainedMs: number;
-  /** A peer without a slow link to the broker usually waits for it too. */
+  /** Since its slow waits began, a peer that has none of them usually waits for it too. */
   readonly delaysOtherLink: boolean;
   readonly isAwaited: boolean;
 }
 
-function blameOf(
-  broker: BrokerId,
-  waits: readonly SlowWait[],
-  { sinceMs, waiters }: { sinceMs: number; waiters: readonly BrokerId[] },
-): Blame {
+function blameOf(broker: BrokerId, waits: readonly SlowWait[], sinceMs: number): Omit<Blame, "delaysOtherLink"> {
   const byLink = Map.groupBy(waits, (wait) => otherEnd(wait, broker));
   const explainedMs = byLink.values().reduce((sumMs, link) => sumMs + slowTimeMs(link, sinceMs), 0);
-  const delaysOtherLink = waiters.some((peer) => !byLink.has(peer));
-  return { broker, waits, explainedMs, delaysOtherLink, isAwaited: waits.some(({ awaited }) => awaited === broker) };
+  return { broker, waits, explainedMs, isAwaited: waits.some(({ awaited }) => awaited === broker) };
 }
 
 /**

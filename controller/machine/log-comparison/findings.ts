@@ -79,7 +79,7 @@ export function extensionOf({ row, ends, wait }: Findings): { broker: BrokerId; 
  * because a crashed candidate can have lost its unsynced end unnoticed (docs/adr/0053).
  */
 export function omitsStrandedBatches({ row, ends }: Findings): boolean {
-  // A synced candidate has every committed record, so the batches are the unacknowledged end of a torn log.
+  // An ordinary power loss can tear the unacknowledged end of a synced log, which must raise no alarm.
   if (row.synced || row.awaitsRestore === true) return false;
   const { logEnd } = greatestEnd(row, ends)!;
   return ends.some(({ broker, strandedEnd = 0 }) => strandedEnd > logEnd && lastKnownElrOf(row).includes(broker));
