@@ -111,14 +111,17 @@ async function killLeader(bench: Bench): Promise<void> {
   // The first registration creates the registry's topic.
   await writeNext(start(client, cluster.registryUrl(0), logins?.user));
   await cluster.untilInSync();
+  // The preferred leader may take over at any time, and would then be killed.
+  const [preferred] = await cluster.replicasOf(REGISTRY_TOPIC);
   const leader = await cluster.leaderOf(REGISTRY_TOPIC);
-  const writer = start(client, cluster.registryUrl(BROKERS.find((id) => id !== leader)!), logins?.user);
+  const bystander = BROKERS.find((id) => id !== leader && id !== preferred)!;
+  const writer = start(client, cluster.registryUrl(bystander), logins?.user);
   while (all.length < AROUND_FAILOVER) await writeNext(writer);
   let last = Infinity;
   const writeOn = async (): Promise<void> => {
     while (all.length < last) await writeNext(writer);
   };
-  await Promise.all([
+  const [, killed] = await Promise.all([
     writeOn(),
     cluster.killLeader(REGISTRY_TOPIC).finally(() => (last = all.length + AROUND_FAILOVER)),
   ]);
@@ -126,7 +129,7 @@ async function killLeader(bench: Bench): Promise<void> {
   if (ids.size !== all.length) throw new Error(`${all.length} schemas have ${ids.size} ids`);
   await cluster.untilInSync();
   // The restarted broker has no cached ids.
-  await (await startReaders(bench, cluster.registryUrl(leader)))(all);
+  await (await startReaders(bench, cluster.registryUrl(killed)))(all);
 }
 
 export const serializers: readonly Feature[] = [

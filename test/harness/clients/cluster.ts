@@ -157,11 +157,12 @@ export class Cluster {
     }
   }
 
-  /** kill -9 of the broker that leads partition 0; resolves once another leads. The supervisor starts it again. */
-  async killLeader(topic: string): Promise<void> {
+  /** kill -9 of the broker that leads partition 0; resolves to its id once another leads. The supervisor restarts it. */
+  async killLeader(topic: string): Promise<number> {
     const killed = await this.leaderOf(topic);
     this.signal(killed, "SIGKILL");
     await until("another broker leads", async () => (await this.leaderOf(topic)) !== killed);
+    return killed;
   }
 
   /** kill -9 of a broker, whatever it leads and coordinates; resolves once it is back and in sync. */
