@@ -6,7 +6,7 @@ import { type Feature } from "./feature.ts";
 const ACKS = 20;
 
 /** Returns the longest time between two acknowledgements, from before `fault` until the producer has recovered. */
-async function writeGapMs(stream: Driven, fault: () => Promise<void>): Promise<number> {
+async function writeGapMs(stream: Driven, fault: () => Promise<unknown>): Promise<number> {
   let [wanted, gapMs] = [Number.POSITIVE_INFINITY, 0];
   let last = { acked: stream.acked(), atMs: performance.now() };
   const recovered = stream.until("the producer continues with another leader", () => {

@@ -157,7 +157,7 @@ export class Cluster {
     }
   }
 
-  /** kill -9 of the broker that leads partition 0; resolves to its id once another leads. The supervisor restarts it. */
+  /** kill -9 of the broker that leads partition 0; returns its id once another leads. The supervisor restarts it. */
   async killLeader(topic: string): Promise<number> {
     const killed = await this.leaderOf(topic);
     this.signal(killed, "SIGKILL");
