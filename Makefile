@@ -1,4 +1,4 @@
-# Targets need git, make and Node ≥ 20 with npm; Node 26 comes as a dependency. CONTRIBUTING.md says what CI needs besides.
+# Targets need git, make and Node ≥ 26 with npm; the exact Node version comes as a dependency. CONTRIBUTING.md says what CI needs besides.
 .DEFAULT_GOAL := help
 SHELL := /bin/sh
 BIN := node_modules/.bin

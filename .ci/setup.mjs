@@ -1,5 +1,5 @@
-// Makes the checkout ready: dependencies as package-lock.json says (Node 26 is one of them) and the `tidemark`
-// command in node_modules/.bin. Runs on any Node ≥ 20; does nothing, fast, when all is in place.
+// Makes the checkout ready: dependencies as package-lock.json says (a pinned Node is one of them) and the `tidemark`
+// command in node_modules/.bin. Does nothing, fast, when all is in place.
 import { spawnSync } from "node:child_process";
 import {
   existsSync,
@@ -51,7 +51,7 @@ function install() {
   const startMs = Date.now();
   rmSync(stamp, { force: true });
   const result = spawnSync("npm", ["ci", "--workspaces", "--include-workspace-root"], { cwd: root, encoding: "utf8" });
-  if (result.error) stop(`npm cannot be run (${result.error.message}): install Node ≥ 20 with npm`);
+  if (result.error) stop(`npm cannot be run (${result.error.message}): install Node 26 or later with npm`);
   if (result.status !== 0) stop(`npm ci failed:\n${result.stdout}${result.stderr}`);
   const left = difference();
   if (left !== "") stop(`npm ci ended well, but ${left}; remove node_modules and try again`);
@@ -106,8 +106,8 @@ function setUp() {
   writeFileSync(stamp, "The setup is complete.\n");
 }
 
-if (Number(process.versions.node.split(".")[0]) < 20)
-  stop(`Node ${process.versions.node} is too old: 20 or newer is needed`);
+if (Number.parseInt(process.versions.node, 10) < 26)
+  stop(`Node ${process.versions.node} is too old: install Node 26 or later`);
 if (!isReady()) {
   const lock = path.join(root, ".cache", "setup-lock");
   const onWait = () => process.stdout.write(`setup: waiting for another setup; if none is running, remove ${lock}\n`);

@@ -93,7 +93,8 @@ describe("a leader epoch that neither the controller nor a file has", () => {
     const { world, flip, lose, restart, commit, replica } = await stoppedAfter([2, 2, 2]);
     flip();
     await lose(EPOCH_FILES);
-    await Promise.all([(await world.start()).stop(), world.clock.advance(100)]);
+    const started = await world.start();
+    await Promise.all([started.stop(), world.clock.advance(100)]);
     await restart({ ...LEADING, leaderEpoch: 2 });
     await commit({ ...FOLLOWING, leaderEpoch: 3 });
     expect([replica().state, replica().log.logEnd]).toEqual(["following", 2]);

@@ -26,16 +26,7 @@ test("a broker loads the libraries of a feature, such as OAuth or tiering, only 
   expect(loadedAtStart.size).toBeGreaterThan(1);
   expect(has(Object.keys(outputs), "node_modules/gcp-metadata/")).toBe(false);
   expect(has(Object.keys(outputs), "object-store/policies/")).toBe(false);
-  const libraries = [
-    "jose",
-    "@aws-sdk",
-    "@azure",
-    "google-auth-library",
-    "@exodus/bytes",
-    "lru-cache",
-    "negotiator",
-    "temporal-polyfill",
-  ];
+  const libraries = ["jose", "@aws-sdk", "@azure", "google-auth-library", "@exodus/bytes", "lru-cache", "negotiator"];
   for (const part of [...libraries.map((name) => `node_modules/${name}/`), "broker/tiering/tiering-service"]) {
     expect([part, has(Object.keys(outputs), part), has(loadedAtStart, part)]).toEqual([part, true, false]);
   }

@@ -5,7 +5,7 @@ import { build, type BuildOptions, type Metafile, type OutputFile, type Plugin }
 /** Native add-ons: npm installs those of the user's platform. */
 const ADD_ONS = ["@node-rs/crc32", "snappy", "lz4-napi", "fs-native-extensions"];
 /** The oldest Node that the package supports: newer syntax is rewritten for it. */
-const TARGET = "node22.22";
+const TARGET = "node26";
 
 /** How our sources load a package at its first use, and not at the start. */
 const lateRequire = /createRequire\(import\.meta\.url\)\((?="[^"]+"\))/g;
@@ -62,7 +62,6 @@ export async function libraryModule(root: string, source: string): Promise<Uint8
     format: "cjs",
     define: { "import.meta.url": "moduleUrl" },
     banner: { js: 'const moduleUrl=require("node:url").pathToFileURL(__filename).href;' },
-    inject: [],
   });
   const [module] = outputFiles;
   if (module === undefined) throw new Error(`${source} produced no module`);
@@ -90,8 +89,6 @@ const settings = (root: string, programs: Set<string>) =>
     // Latin-1. Names stay for stack traces, and lines stay short because Node prints the line of an uncaught error.
     minifyWhitespace: true,
     lineLimit: 500,
-    inject: [path.join(import.meta.dirname, "older-node.ts")],
-    define: { "Error.isError": "isError" },
     // Packages in CommonJS ask for Node's own modules by `require`, which an ES module has to make for itself.
     banner: { js: 'import{createRequire as requireOf}from"node:module";const require=requireOf(import.meta.url);' },
     plugins: [prebuiltAssets, neighbours(root, programs), partsOnly, lazyHttpExports],

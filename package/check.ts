@@ -1,9 +1,9 @@
 /*
  * Installs the package as users do, from what `npm pack` writes and from a git URL of this checkout, each into an empty
  * folder elsewhere; starts a cluster there, sends a record through it, and ends npx, which must leave nothing running.
- * The git URL is installed and run with Node 20, under which the package has to get a supported Node through npm.
+ * The git URL is installed and run with the oldest supported Node. An older one must be rejected in one line.
  */
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -15,7 +15,8 @@ import { pageSnippets } from "./snippets.ts";
 const root = path.resolve(import.meta.dirname, "..");
 const WAIT_MS_MAX = 60_000;
 
-const OLDEST_NODE = "20.20.2";
+const OLDEST_NODE = "26.0.0";
+const UNSUPPORTED_NODE = "20.20.2";
 
 const pathWith = (node: string): string => `${path.dirname(node)}${path.delimiter}${process.env["PATH"] ?? ""}`;
 
@@ -92,6 +93,26 @@ function checkExamples(folder: string): void {
   process.stdout.write("examples: a cluster started from node:test and from Jest\n");
 }
 
+/** The path of that version's executable. */
+function downloadNode(version: string, cwd: string): string {
+  const node = `--package=node-${process.platform}-${process.arch}@${version}`;
+  return run("npm", ["exec", "--yes", node, "--", "node", "-p", "process.execPath"], { cwd }).trim();
+}
+
+function checkUnsupportedNode(folder: string): void {
+  const node = downloadNode(UNSUPPORTED_NODE, folder);
+  const expected = `tidemark: Node ${UNSUPPORTED_NODE} is not supported; install Node 26 or later, then retry\n`;
+  const library = 'require("tidemark").startCluster().catch(({ message }) => console.error(message))';
+  for (const args of [
+    ["node_modules/.bin/tidemark", "up"],
+    ["-e", library],
+  ]) {
+    const { stderr } = spawnSync(node, args, { cwd: folder, encoding: "utf8", timeout: WAIT_MS_MAX });
+    if (stderr !== expected) throw new Error(`Node ${UNSUPPORTED_NODE} printed ${JSON.stringify(stderr)}`);
+  }
+  process.stdout.write(`Node ${UNSUPPORTED_NODE}: the command and startCluster say which Node to install\n`);
+}
+
 /** The installed package has no esbuild, so the console must serve the assets that were built. */
 const CONSOLE_CHECK = `
   const cluster = await (await import("tidemark")).default.startCluster({ console: true });
@@ -109,10 +130,10 @@ try {
   process.stdout.write(`packed: ${file}, ${sizeMb} MB, in ${seconds(packMs)}\n`);
   await check("tarball", { source: path.join(place, file), folder: path.join(place, "from-tarball") });
   checkExamples(path.join(place, "from-tarball"));
+  checkUnsupportedNode(path.join(place, "from-tarball"));
   const commit = execFileSync("git", ["rev-parse", "HEAD"], { cwd: root, encoding: "utf8" }).trim();
   const url = `git+${pathToFileURL(root).href}#${commit}`;
-  const oldNode = ["exec", "--yes", `--package=node-${process.platform}-${process.arch}@${OLDEST_NODE}`, "--", "node"];
-  env.PATH = pathWith(run("npm", [...oldNode, "-p", "process.execPath"], { cwd: place }).trim());
+  env.PATH = pathWith(downloadNode(OLDEST_NODE, place));
   const folder = path.join(place, "from-git");
   await check(`git URL, Node ${run("node", ["--version"], { cwd: place }).trim()}`, { source: url, folder });
   installKafkaJs(folder);

@@ -44,7 +44,7 @@ export async function builtFiles(root: string): Promise<Built> {
     { name: "tidemark.cjs", content: readFileSync(path.join(root, "package", "command.cjs")), isCommand: true },
     ...[...withConstantBindings(modules, inputs)].map(([name, content]) => text(name, content)),
     { name: "index.cjs", content: await libraryModule(root, "package/start-cluster.ts"), isCommand: false },
-    { name: "launcher.cjs", content: await libraryModule(root, "package/launcher.ts"), isCommand: false },
+    text("node-version.cjs", readFileSync(path.join(root, "package", "node-version.cjs"), "utf8")),
     { name: "index.d.cts", content: readFileSync(path.join(root, "package", "index.d.cts")), isCommand: false },
     ...[...web.assets.files].map(([name, content]) => ({ name, content, isCommand: false })),
     text(MANIFEST_FILE, JSON.stringify({ entries: web.assets.entries, names: [...web.assets.files.keys()] })),

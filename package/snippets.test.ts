@@ -2,7 +2,6 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "@jest/globals";
-import { transform } from "esbuild";
 import { type CommandResult, Run } from "#testing/tidemark.ts";
 import { pageSnippets } from "./snippets.ts";
 
@@ -37,10 +36,8 @@ test("the snippets of package.md compile as strict TypeScript", async () => {
   expect(result).toEqual({ code: 0, out: "", err: "" });
 });
 
-// `make package-check` also runs the snippets on Node 20, with the installed package.
-test.each([...snippets.entries()])("snippet %i uses only the syntax of Node 20, and runs", async (index, source) => {
-  const compiled = async (target: string): Promise<string> => (await transform(source, { target })).code;
-  expect(await compiled("node20")).toBe(await compiled("esnext"));
+// `make package-check` also runs the snippets with the installed package.
+test.each([...snippets.keys()])("snippet %i runs", async (index) => {
   const { code, err } = await run(process.execPath, [`${index}.mjs`]);
   expect(code === 0 ? "" : `exit code ${code}: ${err}`).toBe("");
 });

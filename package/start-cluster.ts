@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { type BrokerAction, TEST_SETTINGS_VARIABLE, type TestSettings } from "../cli/local/test-cluster-messages.ts";
 import { accessOf } from "./cluster-credentials.ts";
 import type { ClusterOptions, TestCluster } from "./index.d.cts";
-import { supportedNode } from "./pinned-node.cjs";
+import { nodeProblem } from "./node-version.cjs";
 import { SupervisorChannel } from "./supervisor-channel.ts";
 
 const COMMAND = new URL("../cli/main.ts", import.meta.url);
@@ -88,7 +88,8 @@ function brokerControlOf(channel: SupervisorChannel): Pick<TestCluster, `${Broke
 
 /** See `index.d.cts`, which users read. */
 export async function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
-  const cluster = spawn(supportedNode(), [fileURLToPath(COMMAND), ...argumentsOf(options)], {
+  if (nodeProblem !== null) throw new Error(nodeProblem);
+  const cluster = spawn(process.execPath, [fileURLToPath(COMMAND), ...argumentsOf(options)], {
     env: environment(options),
     stdio: ["pipe", "pipe", "pipe", "ipc"],
   }) as ChildProcessWithoutNullStreams;
@@ -97,8 +98,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<TestCl
   const consoleStart = options.console === true ? whenConsoleStarts(cluster) : null;
   const said = await whenReady(cluster);
   const address = await consoleStart;
-  // This module also runs on Node 20, which has no Error.isError.
-  if (address !== null && typeof address !== "string") {
+  if (Error.isError(address)) {
     cluster.stdin.end();
     await gone;
     throw address;

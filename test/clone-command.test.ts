@@ -92,6 +92,6 @@ test("without Node, one line says what to install", async () => {
     const file = spawnSync("sh", ["-c", `command -v ${tool}`], { encoding: "utf8" }).stdout.trim();
     symlinkSync(file, path.join(place, "bin", tool));
   }
-  const err = "tidemark: Node is not installed: install Node 20 or later with npm, then retry\n";
+  const err = "tidemark: Node is not installed: install Node 26 or later with npm, then retry\n";
   expect(await start(path.join(place, "bin")).done).toEqual({ code: 1, out: "", err });
 });

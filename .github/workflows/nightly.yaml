@@ -49,7 +49,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 22
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
       # Outside Debian, Docker builds the arm64 image.
       - if: matrix.part == 'packaging'
@@ -67,7 +67,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
-      image: node:22-bookworm
+      image: node:26-bookworm
       options: --privileged
     env:
       PART: dockerfile

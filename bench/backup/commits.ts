@@ -8,7 +8,7 @@ import type { Sizes } from "./backed-up.ts";
 
 async function latencies(commits: Commits, windowMs: number): Promise<{ p99Ms: number; maxMs: number }> {
   const tookMs: number[] = [];
-  for (const untilMs = nowMs() + windowMs; nowMs() < untilMs; ) tookMs.push(await commits.one());
+  for (const untilMs = nowMs() + windowMs; nowMs() < untilMs;) tookMs.push(await commits.one());
   tookMs.sort((one, other) => one - other);
   return { p99Ms: percentile(tookMs, 0.99), maxMs: tookMs.at(-1)! };
 }

@@ -39,11 +39,10 @@ interface WarmUp {
 export async function warmUp(cluster: Cluster, { workloads, durationMs, awaitsJit }: WarmUp): Promise<void> {
   for (const workload of workloads.toReversed()) {
     await cluster.connect(workload);
-    for (const endMs = nowMs() + durationMs / workloads.length; nowMs() < endMs; )
-      await cycle(cluster, workload, endMs);
+    for (const endMs = nowMs() + durationMs / workloads.length; nowMs() < endMs;) await cycle(cluster, workload, endMs);
   }
   if (!awaitsJit || productOf(cluster.system) !== "kafka") return;
-  for (const endMs = nowMs() + EXTENSION_MS_MAX; nowMs() < endMs; ) {
+  for (const endMs = nowMs() + EXTENSION_MS_MAX; nowMs() < endMs;) {
     if ((await cycle(cluster, workloads[0]!, endMs)) <= JIT_SHARE_MAX) return;
   }
 }

@@ -37,7 +37,7 @@ async function fill(cluster: Running, { searchedBytes }: Size): Promise<number> 
   let count = 0;
   for (const [partition, leader] of (await leadersOf(cluster, TOPIC.name)).entries()) {
     await withConnection(leader, async (connection) => {
-      for (let sizeBytes = 0; sizeBytes < searchedBytes / TOPIC.partitions; ) {
+      for (let sizeBytes = 0; sizeBytes < searchedBytes / TOPIC.partitions;) {
         const records = Array.from({ length: BATCH_RECORDS }, (_, index) => {
           const customer = sizeBytes === 0 && index === 0 ? NEEDLE : `customer-${count % 99_991}`;
           return { key: `order-${count}`, value: orderOf(count++, customer), timestamp: Date.now() };

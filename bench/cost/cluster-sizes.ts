@@ -58,7 +58,7 @@ async function measure(running: Running): Promise<Record<string, number>> {
   const send = async (seconds: number, rate = RATE): Promise<number> =>
     (await client.round({ rate, durationMs: seconds * secondMs }))[0]!.length;
   // Each broker compiles its own code, and gets only its share of the records.
-  for (const endMs = nowMs() + (12 + 3 * brokers.length) * secondMs; nowMs() < endMs; ) await send(2, 4 * RATE);
+  for (const endMs = nowMs() + (12 + 3 * brokers.length) * secondMs; nowMs() < endMs;) await send(2, 4 * RATE);
   const [produces, fetches] = [await requestsOf(running, "Produce"), await requestsOf(running, "Fetch")];
   const [calls, records] = [await systemCallsOf(pids, () => send(5)), (5 * RATE * secondMs) / 1000];
   const counts = {

@@ -66,7 +66,7 @@ function sample({ pid, windowMs }: Sampling): Blocked {
   const beforeNs = scheduledNs();
   const neverSet = new Int32Array(new SharedArrayBuffer(4));
   const endMs = nowMs() + windowMs;
-  for (let lastMs = nowMs(), stretchMs = 0; lastMs < endMs; ) {
+  for (let lastMs = nowMs(), stretchMs = 0; lastMs < endMs;) {
     Atomics.wait(neverSet, 0, 0, PERIOD_MS);
     const stepMs = nowMs() - lastMs;
     lastMs += stepMs;

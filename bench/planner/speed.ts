@@ -63,7 +63,7 @@ function measure(state: State, options: ModelOptions, plan: (model: ClusterModel
     return yield* plan(yield* modelOf(state, options));
   })();
   const startMs = threadMs();
-  for (let longestMs = 0, lastMs = startMs; ; ) {
+  for (let longestMs = 0, lastMs = startMs; ;) {
     const step = steps.next();
     const nowMs = threadMs();
     longestMs = Math.max(longestMs, nowMs - lastMs);

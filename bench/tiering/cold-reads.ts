@@ -16,7 +16,7 @@ async function firstRecordsMs(running: Running): Promise<number[]> {
   for (const [partition, leader] of (await leadersOf(running, topic)).entries()) {
     await withConnection(leader, async (connection) => {
       const startMs = nowMs();
-      for (let sizeBytes = 0; sizeBytes === 0; ) {
+      for (let sizeBytes = 0; sizeBytes === 0;) {
         const { errorCode, records } = await fetchRecords(connection, {
           topic,
           partition,

@@ -106,7 +106,7 @@ export async function readHistory(running: Running, reading: Reading): Promise<R
   return await withConnection(leader, async (connection) => {
     const [startMs, cpu] = [nowMs(), cpuSeconds(running.pids)];
     let sizeBytes = 0;
-    for (let offset = 0; nowMs() - startMs < windowMs; ) {
+    for (let offset = 0; nowMs() - startMs < windowMs;) {
       const response = await fetchRecords(connection, { topic, partition: 0, offset, maxBytes: FETCH_BYTES });
       if (response.errorCode !== 0) throw new Error(`a fetch of ${topic} failed with code ${response.errorCode}`);
       const next = nextOffset(response.records);

@@ -1,4 +1,3 @@
-import { getOrCreate } from "#base/maps.ts";
 import type { Counter, Gauge, Metrics } from "#base/metrics.ts";
 import type { BackupProgress, BackupWindow } from "#contract/backup.ts";
 
@@ -81,6 +80,6 @@ export class BackupFigures {
   }
 
   #failuresOf(reason: string): Counter {
-    return getOrCreate(this.#failures, reason, () => this.#metrics.counter(FAILURES, FAILURES_HELP, { reason }));
+    return this.#failures.getOrInsertComputed(reason, () => this.#metrics.counter(FAILURES, FAILURES_HELP, { reason }));
   }
 }

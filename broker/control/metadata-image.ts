@@ -1,6 +1,5 @@
 import { assert } from "#base/assert.ts";
 import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
-import { getOrCreate } from "#base/maps.ts";
 import type { BackupRow } from "#contract/backup.ts";
 import { type GroupConfigs, NO_GROUP_CONFIGS, withGroupConfigRows } from "#contract/group-settings.ts";
 import { NO_PROMOTIONS, type Promotions, withPromotionRows } from "#contract/mirror.ts";
@@ -325,7 +324,7 @@ export class MetadataImage {
 
   #applyPartition(row: PartitionRow): boolean {
     if (this.#deletions.has(row.topicId)) return false;
-    const rows = getOrCreate(this.#partitions, row.topicId, () => []);
+    const rows = this.#partitions.getOrInsertComputed(row.topicId, () => []);
     const known = rows[row.partition];
     if (known !== undefined && known.partitionEpoch >= row.partitionEpoch) return false;
     rows[row.partition] = row;

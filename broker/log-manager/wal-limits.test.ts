@@ -96,7 +96,7 @@ test("the entries of an earlier lap are not replayed", async () => {
   const directory = await started();
   await directory.append(0, "of the first lap");
   const { wal } = directory.store;
-  for (let fill = 0; fill <= wal.usage!.fill; ) {
+  for (let fill = 0; fill <= wal.usage!.fill;) {
     fill = wal.usage!.fill;
     await directory.append(1, "until space is free again");
   }

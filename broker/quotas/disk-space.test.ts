@@ -34,7 +34,9 @@ class Disk {
       limitReservations: (spareBytes) => this.onLimit(spareBytes),
       freeBytesMin: () => this.freeBytesMin,
       others: () => this.others,
-      onChange: () => void this.changes++,
+      onChange: () => {
+        this.changes++;
+      },
       onChecked: (check) => void Object.assign(this, check),
     });
   }

@@ -64,7 +64,7 @@ export class ScratchDirectory {
 
 async function* chunksOf(file: DiskFile, { name, sizeBytes, start = 0 }: ScratchFile): AsyncGenerator<Uint8Array> {
   const block = new ScanBlock(READ_BYTES);
-  for (let position = start; position < sizeBytes; ) {
+  for (let position = start; position < sizeBytes;) {
     const seen: { bytes: Uint8Array | null } = { bytes: null };
     const end = await block.scan(file, { from: position, to: sizeBytes }, (bytes) => {
       seen.bytes = bytes;

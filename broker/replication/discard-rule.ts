@@ -115,7 +115,7 @@ export function comparisonOf(epoch: LeaderEpoch, { end, logStart }: { end: Epoch
 /** The leader epochs that have local records at or above `first`, the latest epoch first. */
 export function epochRangesOf(log: DiscardedLog["log"], first: Offset = FIRST_OFFSET): EpochRange[] {
   const ranges: EpochRange[] = [];
-  for (let to = log.logEnd; to > higherOffset(first, log.localStart); ) {
+  for (let to = log.logEnd; to > higherOffset(first, log.localStart);) {
     const epoch = log.epochAt(plusRecords(to, -1));
     const from = higherOffset(log.epochStart(epoch) ?? FIRST_OFFSET, log.localStart);
     ranges.push({ epoch, from, to });

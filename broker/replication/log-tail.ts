@@ -21,7 +21,7 @@ export function logTailOf({ log, highWatermark }: { log: ComparedLog; highWaterm
   if (log.damage.ranges.some(({ to }) => to >= logEnd)) return end;
   const committedEnd = lowerOffset(higherOffset(highWatermark, log.copyStart), logEnd);
   const earlierEpochs: EpochEnd[] = [];
-  for (let epoch = end.lastEpoch; epoch >= 0; ) {
+  for (let epoch = end.lastEpoch; epoch >= 0;) {
     const start = log.epochStart(epoch);
     if (start === null || earlierEpochs.length === EARLIER_EPOCHS_MAX) return end;
     if (start < committedEnd) break;
@@ -40,7 +40,7 @@ export function firstEpochsOf(
   const damagedEnd = log.damage.ranges.find(({ to }) => to >= logEnd);
   const end = lowerOffset(damagedEnd?.from ?? logEnd, logEnd);
   const epochs: EpochEnd[] = [];
-  for (let at = log.logStart; at < end && epochs.length < countMax; ) {
+  for (let at = log.logStart; at < end && epochs.length < countMax;) {
     const epoch = log.epochAt(at);
     if (epoch === NO_EPOCH) break;
     at = lowerOffset(log.endOffsetFor(epoch).endOffset, end);

@@ -31,9 +31,7 @@ export interface Rejection {
 
 /** The result of an append to a mirrored partition, or of closing it. For `held`, see {@link AppendResult}. */
 export type MirrorResult =
-  | { readonly kind: "appended"; readonly abortedTransactions: number }
-  | Rejection
-  | { readonly kind: "held" };
+  { readonly kind: "appended"; readonly abortedTransactions: number } | Rejection | { readonly kind: "held" };
 
 export type AppendResult =
   | {

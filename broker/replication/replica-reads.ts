@@ -131,7 +131,7 @@ export class ReplicaReads {
     if (options.isContinuation === true) return this.#records([]);
     const replica = this.#replica;
     let placeholders: readonly Uint8Array[] = [];
-    for (let at = from; ; ) {
+    for (let at = from; ;) {
       const read = replica.remoteTier?.read(replica, at, bounds);
       if (read?.kind !== "records") {
         // The client may skip the placeholders that precede a download, so a long run of them need not fit in memory.

@@ -1,5 +1,4 @@
 import type { TopicId } from "#base/ids.ts";
-import { getOrCreate } from "#base/maps.ts";
 import type { Replica } from "./replica.ts";
 
 /** The replicas of this broker, by topic id and by topic name. */
@@ -38,7 +37,7 @@ export class ReplicaTable {
 }
 
 function put<Key>(table: Map<Key, Map<number, Replica>>, key: Key, partition: number, replica: Replica): void {
-  const partitions = getOrCreate(table, key, () => new Map());
+  const partitions = table.getOrInsertComputed(key, () => new Map());
   partitions.set(partition, replica);
 }
 

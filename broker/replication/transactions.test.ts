@@ -219,7 +219,7 @@ async function readStable(id: number, from: Offset, maxBytes: number): Promise<R
 /** What a consumer with read committed is shown that begins at `from`. */
 async function shown(id: number, { from, maxBytes }: { from: number; maxBytes: number }): Promise<string[]> {
   const all: string[] = [];
-  for (let at = offset(from); at < cluster.replica(id).lastStableOffset; ) {
+  for (let at = offset(from); at < cluster.replica(id).lastStableOffset;) {
     const { chunks, aborted } = await readStable(id, at, maxBytes);
     all.push(...shownOf(chunks, aborted).filter((one) => Number.parseInt(one, 10) >= from));
     at = endOf(chunks.at(-1)!);

@@ -147,7 +147,7 @@ export class Scrubber implements Service {
       await this.#spend(sizeBytes);
     };
     const { logEnd } = log;
-    for (let next = from, attempts = 0; !log.isClosed; ) {
+    for (let next = from, attempts = 0; !log.isClosed;) {
       const segment = log.segments.find(({ endOffset }) => endOffset > next);
       await this.#spend(SEGMENT_COST_BYTES);
       if (segment === undefined || segment.baseOffset >= logEnd) break;

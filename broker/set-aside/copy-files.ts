@@ -76,7 +76,7 @@ export async function copyLogEnd(disk: Disk, log: PartitionLog, request: CopyReq
   let file: DiskFile | null = null;
   let unreadableOffsets = 0;
   try {
-    for (let { from } = request; from < to && request.isWanted(); ) {
+    for (let { from } = request; from < to && request.isWanted();) {
       await requireSpace(disk, estimatedBytes(log, from));
       const found = await log.repair.supply({ from, to, withTransactions: false }, to);
       if (found.kind === "missing") {

@@ -50,7 +50,7 @@ export async function readFrom(
   const segment = (await segmentsIn(disk, directory)).findLast((start) => start <= from);
   let next = hint !== null && hint.segment === segment && hint.offset <= from ? hint : startOf(segment);
   const batches: Uint8Array[] = [];
-  for (let end = from; next !== null && next.offset <= from; ) {
+  for (let end = from; next !== null && next.offset <= from;) {
     const page = await readPage(disk, directory, next);
     if (page === null) break;
     for (const at of batchPositions(page.records)) {

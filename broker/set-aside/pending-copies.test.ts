@@ -62,7 +62,9 @@ async function start(disk: MemoryDisk, leaderLog?: PartitionLog) {
           log: log!,
           isClosed: false,
           rowOrNull: { leader } as PartitionRow,
-          maintain: async (work) => void (await work()),
+          maintain: async (work) => {
+            await work();
+          },
         },
         sources,
       ),

@@ -72,7 +72,7 @@ async function writeSegment(disk: Disk, directory: string, source: Source): Prom
   assert(file !== null, "a created file exists");
   try {
     const buffered: Uint8Array[] = [];
-    for (let endBytes = 0; ; ) {
+    for (let endBytes = 0; ;) {
       const batch = source.head!;
       buffered.push(batch);
       endBytes += batch.length;

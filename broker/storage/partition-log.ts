@@ -304,7 +304,7 @@ export class PartitionLog {
     if (fault !== null) return fault;
     const core = this.#core;
     const nowMs = core.clock.now();
-    for (let start = 0; start < bytes.length; ) {
+    for (let start = 0; start < bytes.length;) {
       const end = runEnd(bytes, { start, segment: core.active, limits: core.config, nowMs });
       if (end > start) {
         const run = end - start === bytes.length ? bytes : bytes.subarray(start, end);
@@ -320,7 +320,7 @@ export class PartitionLog {
   /** Updates epochs, indexes and producer state for batches that were added to the tail, and starts their write. */
   #noteAppended(bytes: Uint8Array, nowMs: number): void {
     const { active, epochs, producers, aborted, config, writer } = this.#core;
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const place = placeOf(bytes, at);
       const epoch = leaderEpochOf(bytes, at);
       epochs.assign(epoch, baseOffsetOf(bytes, at));

@@ -19,7 +19,7 @@ export async function whenLoaded(client: AdminClient, name: string): Promise<voi
   let progress = { text: "", sinceMs: 0 };
   let warning = "";
   try {
-    for (let partitions = await client.createdPartitions(name); ; ) {
+    for (let partitions = await client.createdPartitions(name); ;) {
       // Metadata has no leader for a partition that is loading.
       const loaded = partitions.filter(({ leader }) => leader >= 0).length;
       const text = `${loaded} of ${partitions.length} partitions are loaded`;

@@ -9,13 +9,7 @@ import { writeConsoleFile } from "../local/console-files.ts";
 import { LOOPBACK } from "./ports.ts";
 
 type Shared =
-  | "clusterName"
-  | "access"
-  | "registry"
-  | "isReadOnly"
-  | "fetchBytesPerSecond"
-  | "commandOptions"
-  | "logger";
+  "clusterName" | "access" | "registry" | "isReadOnly" | "fetchBytesPerSecond" | "commandOptions" | "logger";
 
 interface LocalConsoleOptions extends Pick<ConsoleOptions, Shared> {
   /** Default: loopback. */

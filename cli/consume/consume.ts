@@ -245,7 +245,9 @@ class Reading {
     const { partition = null, follow = false } = this.#options;
     const printing = {
       isOver: () => this.#isOver,
-      onRecords: async (records: readonly ReadRecord[]) => void (await printer.print(await selector.select(records))),
+      onRecords: async (records: readonly ReadRecord[]) => {
+        await printer.print(await selector.select(records));
+      },
       onCursors(cursors: readonly Cursor[]): void {
         if (!selector.hasFilters) printer.total = offsetsLeft(cursors);
       },

@@ -232,7 +232,7 @@ async function planned(target: AdminClient, topics: readonly MirroredTopic[]): P
     growth.set(topic.name, { end, atMs });
     return waitOf(topic, { isSourceGrowing: nowMs - atMs < QUIET_MS });
   };
-  for (let left = topics; left.length > 0; ) {
+  for (let left = topics; left.length > 0;) {
     await sleep(nodeClock, POLL_MS);
     left = await remaining(target, left, results);
     for (const topic of left) results.get(topic.name)!.problem = obstacleOf(topic);

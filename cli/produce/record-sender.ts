@@ -117,7 +117,7 @@ export class RecordSender {
 }
 
 function* batchesOf(records: readonly NewRecord[]): Generator<readonly NewRecord[]> {
-  for (let from = 0; from < records.length; ) {
+  for (let from = 0; from < records.length;) {
     const count = countWithin(records, from, { records: BATCH_RECORDS_MAX, bytes: BATCH_BYTES_MAX });
     yield records.slice(from, from + count);
     from += count;

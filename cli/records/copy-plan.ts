@@ -1,4 +1,3 @@
-import { getOrCreate } from "#base/maps.ts";
 import type { ReadRecord } from "../../client/consumer/read-record.ts";
 import { type NewRecord, sentSizeOf, sizeOf } from "../../client/producer/new-record.ts";
 import { type KeyHash, partitionOfKey } from "../../client/producer/partitioner.ts";
@@ -71,7 +70,12 @@ export class CopyPlan {
     const batchBytes = batchBytesOf(this.settings.target);
     for (const record of records) {
       const { partition, offset, timestampMs } = record;
-      const range = getOrCreate(this.#ranges, partition, () => ({ partition, start: offset, end: offset, records: 0 }));
+      const range = this.#ranges.getOrInsertComputed(partition, () => ({
+        partition,
+        start: offset,
+        end: offset,
+        records: 0,
+      }));
       range.end = offset + 1n;
       range.records++;
       const copy = copyOf(record, this.settings);

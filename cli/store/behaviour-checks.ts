@@ -92,7 +92,7 @@ async function pagination(objects: TemporaryPrefix): Promise<void> {
   const keys = Array.from({ length: PAGE_OBJECTS_MAX + 3 }, (_, index) => `pages/${index % 2}/${index}`).sort();
   await putAll(objects, keys, CONTENT);
   const listed: string[] = [];
-  for (let hasMore = true; hasMore && listed.length <= keys.length; ) {
+  for (let hasMore = true; hasMore && listed.length <= keys.length;) {
     const page = await objects.list("pages/", { after: listed.at(-1) });
     listed.push(...page.objects.map(({ key }) => key));
     hasMore = page.isTruncated && page.objects.length > 0;

@@ -86,7 +86,11 @@ test.each<[string, Partial<ObjectStore>]>([
   ],
   [
     "does not return what was uploaded last",
-    { put: async (key, body) => void ((await real.get(key)) ?? (await real.put(key, body))) },
+    {
+      put: async (key, body) => {
+        if ((await real.get(key)) === null) await real.put(key, body);
+      },
+    },
   ],
 ])("a store that %s fails, and is cleaned up", async (fault, faults) => {
   const failures = expect.arrayContaining([expect.stringContaining(fault)]);

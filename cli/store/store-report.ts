@@ -34,7 +34,9 @@ const onAzure = (letter: string): string => `the role Storage Blob Data Contribu
 const PERMISSION_CHECKS: readonly (Check & { readonly requires: Partial<Record<Kind, string>> })[] = [
   {
     name: "list",
-    run: async (objects) => void (await objects.list("")),
+    run: async (objects) => {
+      await objects.list("");
+    },
     requires: { s3: "s3:ListBucket", azure: onAzure("l"), gcs: "storage.objects.list" },
   },
   {
@@ -44,7 +46,9 @@ const PERMISSION_CHECKS: readonly (Check & { readonly requires: Partial<Record<K
   },
   {
     name: "read",
-    run: async (objects) => void (await objects.get("access")),
+    run: async (objects) => {
+      await objects.get("access");
+    },
     requires: { s3: "s3:GetObject", azure: onAzure("r"), gcs: "storage.objects.get" },
   },
   {

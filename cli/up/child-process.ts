@@ -2,7 +2,6 @@ import { spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { getCompileCacheDir } from "node:module";
 import path from "node:path";
-import { sizeThreadPool } from "#adapters/thread-pool.ts";
 import { isAlive, sendSignal } from "../local/process-table.ts";
 
 /** How a process ended; both null when it was not ours to wait for (it was adopted). */
@@ -45,8 +44,7 @@ export function startChild({ args, logFile, hasLifeline }: ChildOptions): Child 
     const started = spawn(process.execPath, args, {
       detached: true,
       windowsHide: true,
-      // Node 22 starts its thread pool before a program can size it.
-      env: sizeThreadPool({ ...childEnvironment() }),
+      env: childEnvironment(),
       stdio: [hasLifeline ? "pipe" : "ignore", log ?? "ignore", log ?? "ignore"],
     });
     // Writing to a process that has died is no fault of ours.
@@ -56,7 +54,13 @@ export function startChild({ args, logFile, hasLifeline }: ChildOptions): Child 
       started.once("error", () => resolve({ code: 127, signal: null }));
     });
     const pid = started.pid ?? -1;
-    return { pid, whenGone, signal: (name) => void (pid > 0 && sendSignal(pid, name)) };
+    return {
+      pid,
+      whenGone,
+      signal: (name) => {
+        if (pid > 0) sendSignal(pid, name);
+      },
+    };
   } finally {
     if (log !== null) closeSync(log);
   }
@@ -95,5 +99,11 @@ export function adoptChild(pid: number): Child {
       resolve({ code: null, signal: null });
     }, ADOPTED_POLL_MS);
   });
-  return { pid, whenGone, signal: (name) => void (isAlive(pid) && sendSignal(pid, name)) };
+  return {
+    pid,
+    whenGone,
+    signal: (name) => {
+      if (isAlive(pid)) sendSignal(pid, name);
+    },
+  };
 }

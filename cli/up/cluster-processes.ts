@@ -1,7 +1,7 @@
 import path from "node:path";
 import { sleep } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
-import { nodeFlagsOf } from "#contract/node-flags.ts";
+import { NODE_FLAGS } from "#contract/node-flags.ts";
 import type { ClusterFile } from "../local/cluster-file.ts";
 import { controllerStanding, incarnationAt } from "../local/controller-client.ts";
 import type { HeapFlags } from "./container.ts";
@@ -20,7 +20,6 @@ const STOP_MS = { broker: 45_000, controller: 5000 };
 /** Docker kills a container 10 s after SIGTERM. */
 const CONTAINER_STOP_MS = { broker: 8000, controller: 1000 };
 const RESPONSE_TIMEOUT_MS = 5000;
-const FLAGS = nodeFlagsOf(process.versions.node);
 const LIFELINE = new URL("./lifeline.ts", import.meta.url);
 const START_COLLECTION = new URL("./start-collection.ts", import.meta.url);
 
@@ -147,7 +146,7 @@ export class ClusterProcesses {
     const imports = [...(isTemporary ? [LIFELINE] : []), ...(isContainer ? [START_COLLECTION] : [])];
     const process = new SupervisedProcess(this.#host.clock, {
       name,
-      args: [...FLAGS, ...heapFlags, ...imports.flatMap(({ href }) => ["--import", href]), program, optionsFile],
+      args: [...NODE_FLAGS, ...heapFlags, ...imports.flatMap(({ href }) => ["--import", href]), program, optionsFile],
       hasLifeline: isTemporary,
       logFile: path.join(folder, "logs", `${name.replace(" ", "-")}.log`),
       restarts: id === null || this.#options.restarts,

@@ -22,7 +22,7 @@ export async function recoverRunning(
   const token = tokenIn(path.join(folder, TOKEN_FILE)) ?? "";
   const controller = { url: running.controller.url, token, credentials: credentialsIn(folder) };
   if (!(await requestRecovery(controller))) return false;
-  for (let said: string | null = null; ; ) {
+  for (let said: string | null = null; ;) {
     await sleep(ports.clock, POLL_MS);
     const standing = await controllerStanding(controller);
     if (standing?.condition === "active") return true;

@@ -74,7 +74,7 @@ export class LocalTopics {
       const fits = (topic.spec.replicationFactor ?? Infinity) <= brokers;
       if (fits && found?.factors.some((one) => one > brokers)) say(`topic ${name}: ${await this.#apply(topic, found)}`);
     }
-    for (let noticeAtMs = clock.monotonic() + NOTICE_MS; this.#unfinished.size > 0 && !isStopping(); ) {
+    for (let noticeAtMs = clock.monotonic() + NOTICE_MS; this.#unfinished.size > 0 && !isStopping();) {
       await sleep(clock, POLL_INTERVAL_MS);
       await this.continueMoves();
       if (clock.monotonic() < noticeAtMs) continue;

@@ -80,7 +80,7 @@ export async function verifyInCluster(
   client: AdminClient,
   options: { target: RestoreTarget; isQuick: boolean; onProgress(verifiedBytes: number): void },
 ): Promise<VerificationReport> {
-  for (let { target } = options; ; ) {
+  for (let { target } = options; ;) {
     const { isDone, verification } = await checked(client, await describe(client, "verify", { ...options, target }));
     if (verification === null) throw new TidemarkError("REFUSED", "the broker has sent no result");
     if (isDone) return verification;

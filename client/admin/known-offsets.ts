@@ -32,7 +32,7 @@ export async function knownOffsets(
   const { clock } = client;
   const known = new Map<string, KnownOffsets>();
   const deadlineMs = clock.monotonic() + retryBudgetMs;
-  for (let open = places; open.length > 0; ) {
+  for (let open = places; open.length > 0;) {
     const { topics, brokers } = await client.cluster([...byTopic(open).keys()]);
     const rowOf = ({ topic, partition }: TopicPartition) => topics.get(topic)?.[partition];
     const byLeader = Map.groupBy(open.filter(rowOf), (place) => brokers.get(rowOf(place)!.leader));

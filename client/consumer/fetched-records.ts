@@ -89,7 +89,7 @@ export const offsetAfter = (batch: Uint8Array): number =>
 
 /** The complete batches in the bytes of a fetch response. */
 export function* batchesIn(bytes: Uint8Array): Generator<Uint8Array> {
-  for (let at = 0; at + BATCH_MAGIC_END <= bytes.length; ) {
+  for (let at = 0; at + BATCH_MAGIC_END <= bytes.length;) {
     const end = at + Math.max(BATCH_MAGIC_END, sizeBytesOf(bytes, at));
     if (end > bytes.length) return;
     yield bytes.subarray(at, end);

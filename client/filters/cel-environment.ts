@@ -11,7 +11,6 @@ import {
 } from "@bufbuild/cel";
 import { strings } from "@bufbuild/cel/ext";
 import { RE2JS } from "re2js";
-import { getOrCreate } from "#base/maps.ts";
 import { jsonDivisions } from "./cel-division.ts";
 
 const PATTERNS_MAX = 64;
@@ -73,7 +72,7 @@ export function celEnvironment(allowance: Allowance): CelEnv {
     if (pattern.length > PATTERN_LENGTH_MAX)
       throw new Error(`a pattern has more than ${PATTERN_LENGTH_MAX} characters`);
     if (patterns.size === PATTERNS_MAX) patterns.clear();
-    return getOrCreate(patterns, pattern, () => RE2JS.compile(pattern));
+    return patterns.getOrInsertComputed(pattern, () => RE2JS.compile(pattern));
   };
   const limited = [...creating, ...extensions].map((one) => metered(one, allowance));
   const funcs = [...mixed, ...jsonDivisions(), remainder, ...limited];

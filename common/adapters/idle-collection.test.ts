@@ -27,7 +27,13 @@ test("garbage goes half a minute after work has ended, never during it, and not 
 test("the garbage of the start is collected once, in the first idle second", async () => {
   const clock = new FakeClock();
   const state = { usedMs: 0, collections: 0 };
-  collectAfterStart(clock, { usedMs: () => state.usedMs, heldBytes: () => 0, collect: () => void state.collections++ });
+  collectAfterStart(clock, {
+    usedMs: () => state.usedMs,
+    heldBytes: () => 0,
+    collect: () => {
+      state.collections++;
+    },
+  });
   state.usedMs = 500;
   await clock.advance(1000);
   expect(state.collections).toBe(0);

@@ -72,7 +72,9 @@ export class ProcessFiles implements FileRoom {
     return true;
   };
 
-  readonly #onClosed = (): void => void this.#connections--;
+  readonly #onClosed = (): void => {
+    this.#connections--;
+  };
 
   /** The disk calls this when too many files are open: see NodeDisk. */
   readonly onShortage = (code: string): void => {

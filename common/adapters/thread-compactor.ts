@@ -8,8 +8,7 @@ import { lowerThreadPriority } from "./thread-priority.ts";
 const HEAP_MB_MAX = 64;
 
 type Asked =
-  | { readonly kind: "findKeys"; readonly job: KeyJob }
-  | { readonly kind: "rewrite"; readonly job: RewriteJob };
+  { readonly kind: "findKeys"; readonly job: KeyJob } | { readonly kind: "rewrite"; readonly job: RewriteJob };
 
 type Answer =
   | { readonly kind: "result"; readonly result: unknown }

@@ -135,7 +135,9 @@ export class ThreadSchemaWorker implements SchemaWorker {
   #startThread(): Worker {
     const resourceLimits = { maxOldGenerationSizeMb: 2 * this.#limits.heapMebibytes, maxYoungGenerationSizeMb: 12 };
     const worker = new Worker(this.#program, { resourceLimits });
-    const fail = (result: SchemaJobResult): void => void (this.#worker === worker && this.#replace(result));
+    const fail = (result: SchemaJobResult): void => {
+      if (this.#worker === worker) this.#replace(result);
+    };
     worker.on("message", (report: Report) => this.#worker === worker && this.#receive(report));
     worker.on("error", (error: NodeJS.ErrnoException) => {
       const isOutOfMemory = error.code === "ERR_WORKER_OUT_OF_MEMORY" && this.#startCpuMs !== null;

@@ -43,7 +43,15 @@ test("a warning that comes now and then is always written, and nothing is said t
 
 test("other levels go through", () => {
   let errors = 0;
-  const logger = new LimitedLogger({ clock: new FakeClock(), logger: { ...silent, error: () => void errors++ } });
+  const logger = new LimitedLogger({
+    clock: new FakeClock(),
+    logger: {
+      ...silent,
+      error: () => {
+        errors++;
+      },
+    },
+  });
   for (let i = 0; i < 100; i++) logger.error("failed");
   expect(errors).toBe(100);
 });

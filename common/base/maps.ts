@@ -1,12 +1,5 @@
 type MutableMap<K, V> = Pick<Map<K, V>, "get" | "delete"> & { set(key: K, value: V): unknown };
 
-/** Like `Map.prototype.getOrInsertComputed`, which Node 22 lacks. Not for hot paths: `create` is a closure. */
-export function getOrCreate<K, V>(map: MutableMap<K, V>, key: K, create: () => NoInfer<V>): V {
-  let value = map.get(key);
-  if (value === undefined) map.set(key, (value = create()));
-  return value;
-}
-
 /** Adds `change` to the count of `key`. A key whose count is 0 has no entry. */
 export function addCount<K>(counts: MutableMap<K, number>, key: K, change: number): void {
   const count = (counts.get(key) ?? 0) + change;

@@ -85,7 +85,7 @@ class Arena {
 
   #firstFit(pages: number): number {
     let start = 0;
-    for (let page = 0; page < ARENA_PAGES; ) {
+    for (let page = 0; page < ARENA_PAGES;) {
       const endPage = this.#endPages[page]!;
       if (endPage > 0) start = page = endPage;
       else if (++page - start === pages) return start;

@@ -17,8 +17,7 @@ import { fixedConfigOf } from "./internal-topics.ts";
 
 /** The new configuration, or one line that says what is wrong with the changes. */
 export type ConfigOutcome =
-  | { readonly kind: "changed"; readonly config: ConfigMap }
-  | { readonly kind: "refused"; readonly reason: string };
+  { readonly kind: "changed"; readonly config: ConfigMap } | { readonly kind: "refused"; readonly reason: string };
 
 const keysOf: Readonly<Record<ConfigResource["kind"], ReadonlyMap<string, ConfigKey>>> = {
   topic: topicConfigKeys,

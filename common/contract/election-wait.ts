@@ -12,11 +12,7 @@ import type { PartitionRow } from "./rows.ts";
  * - `ProvenLoss`: a high watermark shows that all candidates lack committed records.
  */
 export type WaitReason =
-  | "EligibleReplicaDown"
-  | "UncleanShutdown"
-  | "PossibleLoss"
-  | "OutOfSyncReplicaDown"
-  | "ProvenLoss";
+  "EligibleReplicaDown" | "UncleanShutdown" | "PossibleLoss" | "OutOfSyncReplicaDown" | "ProvenLoss";
 
 export interface ElectionWait {
   readonly reason: WaitReason;

@@ -56,8 +56,7 @@ interface DemotionStatuses {
 }
 
 export type BalancingRequest =
-  | { readonly kind: "describeBalancing" }
-  | ({ readonly kind: "planReassignments" } & MoveSelection);
+  { readonly kind: "describeBalancing" } | ({ readonly kind: "planReassignments" } & MoveSelection);
 
 export type BalancingResponse =
   | ({ readonly kind: "describeBalancing" } & MoveStatuses & DemotionStatuses)

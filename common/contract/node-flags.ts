@@ -23,15 +23,3 @@ export const NODE_FLAGS: readonly string[] = [
   "--compaction-target-fragmentation-percent-for-reduce-memory=10",
   "--disable-warning=ExperimentalWarning",
 ];
-
-/** The first version of Node that knows the flag. Older ones refuse to start with it. */
-const sinceMajor: Readonly<Record<string, number>> = {
-  "--external-memory-accounted-in-global-limit": 24,
-  "--external-memory-max-growing-factor=1.5": 26,
-  "--compaction-max-evacuated-bytes-mb-for-reduce-memory=64": 26,
-  "--compaction-target-fragmentation-percent-for-reduce-memory=10": 26,
-};
-
-/** The flags of {@link NODE_FLAGS} that a version of Node knows. `version`: "22.22.0". */
-export const nodeFlagsOf = (version: string): readonly string[] =>
-  NODE_FLAGS.filter((flag) => (sinceMajor[flag] ?? 0) <= Number.parseInt(version, 10));

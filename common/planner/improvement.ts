@@ -48,7 +48,7 @@ type Pass = () => Planning<number>;
 
 /** Repeats passes until none changes anything. The `rare` passes run only after the others have found no change. */
 export function* settle(passes: readonly Pass[], rare: readonly Pass[] = []): Planning<number> {
-  for (let total = 0; ; ) {
+  for (let total = 0; ;) {
     for (let next = 0, unchanged = 0; unchanged < passes.length; next++) {
       const changes = yield* passes[next % passes.length]!();
       unchanged = changes === 0 ? unchanged + 1 : 0;

@@ -1,5 +1,4 @@
 import type { BrokerId } from "../base/ids.ts";
-import { getOrCreate } from "../base/maps.ts";
 import type { MoveCause } from "../contract/balancing.ts";
 import type {
   ClusterModel,
@@ -129,7 +128,7 @@ export class Layout<P extends PlannerPartition = PlannerPartition> {
   }
 
   add(source: P): PartitionDraft<P> {
-    const topic = getOrCreate(this.#topics, source.topic, () => new TopicDraft());
+    const topic = this.#topics.getOrInsertComputed(source.topic, () => new TopicDraft());
     const replicas = source.replicas.map((id) => this.broker(id));
     const load = source.load === undefined ? NO_LOAD : rounded(source.load);
     const partition = {

@@ -16,7 +16,7 @@ type Hop = { readonly partition: PartitionDraft; readonly at: number; readonly t
 export function evenAlongPaths(search: Search, topic: TopicDraft): void {
   const { available } = search.layout;
   runAtOnce(evenTopicReplicas(search, topic));
-  for (let donors = available; donors.length > 0; ) {
+  for (let donors = available; donors.length > 0;) {
     const from = lowest(donors, (a, b) => topic.replicasOn(b) - topic.replicasOn(a))!;
     const isLower = (broker: BrokerDraft): boolean => topic.replicasOn(broker) <= topic.replicasOn(from) - 2;
     if (!available.some(isLower)) return;

@@ -31,7 +31,7 @@ export function* evenTopicLeaders(search: Search, topic: TopicDraft): Planning<n
   const amount = leaderAmount(topic.partitions[0]!);
   const compare = (a: BrokerDraft, b: BrokerDraft): number =>
     topic.leadersOn(a) - topic.leadersOn(b) || objective.change(a, amount, 1) - objective.change(b, amount, 1);
-  for (let changes = 0; ; ) {
+  for (let changes = 0; ;) {
     if (layout.mustYield(2 * layout.available.length)) yield;
     const from = lowest(donors, (a, b) => compare(b, a));
     if (from === undefined || topic.leadersOn(from) < fewest() + 2) return changes;

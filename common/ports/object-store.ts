@@ -73,12 +73,7 @@ export interface ObjectStore {
 
 /** `Unavailable` is transient. The other reasons need an administrator. They are also reasons of a condition. */
 export type ObjectStoreFailure =
-  | "Unavailable"
-  | "AccessDenied"
-  | "BucketNotFound"
-  | "ContentMissing"
-  | "QuotaExceeded"
-  | "Unsuitable";
+  "Unavailable" | "AccessDenied" | "BucketNotFound" | "ContentMissing" | "QuotaExceeded" | "Unsuitable";
 
 /** Not a TidemarkError, so that no code can mistake it for a failed disk. The message contains no credentials. */
 export class ObjectStoreError extends Error {

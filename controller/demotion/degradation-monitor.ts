@@ -1,7 +1,6 @@
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
-import { getOrCreate } from "#base/maps.ts";
 import { type DemotionProgress, evidenceText, obstacleText, type Suspect } from "#contract/demotion.ts";
 import type { WaitReport } from "#contract/wait-report.ts";
 import type { Change } from "../machine/changes.ts";
@@ -163,7 +162,7 @@ export class DegradationMonitor {
   #remainingMembersOf(state: State, broker: BrokerId): ReadonlySet<BrokerId> {
     const byBroker = this.#remainingMembers.get(state) ?? new Map<BrokerId, ReadonlySet<BrokerId>>();
     this.#remainingMembers.set(state, byBroker);
-    return getOrCreate(byBroker, broker, () => remainingMembers(state, broker));
+    return byBroker.getOrInsertComputed(broker, () => remainingMembers(state, broker));
   }
 
   #apply({ policy, events }: PolicyStep): void {

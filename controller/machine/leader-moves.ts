@@ -37,9 +37,7 @@ export function movesFromDamaged(state: State, row: PartitionRow): Move[] {
 
 /** Whether a partition is led by the first replica of its assignment, or could be. */
 export type PreferredStanding =
-  | { readonly kind: "leads" }
-  | { readonly kind: "notAvailable" }
-  | { readonly kind: "couldLead"; readonly move: Move };
+  { readonly kind: "leads" } | { readonly kind: "notAvailable" } | { readonly kind: "couldLead"; readonly move: Move };
 
 export function preferredStanding(state: State, row: PartitionRow): PreferredStanding {
   const preferred = row.replicas[0]!;

@@ -1,5 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
-import { addCount, getOrCreate } from "#base/maps.ts";
+import { addCount } from "#base/maps.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Move } from "./decision.ts";
@@ -97,7 +97,7 @@ class TopicLeaders {
   #assign(vacancy: Vacancy, broker: BrokerId): BrokerId | undefined {
     const previous = this.#successors.get(vacancy.row);
     this.#successors.set(vacancy.row, broker);
-    const alternatives = getOrCreate(this.#alternatives, broker, () => new Map<BrokerId, Vacancy[]>());
+    const alternatives = this.#alternatives.getOrInsertComputed(broker, () => new Map<BrokerId, Vacancy[]>());
     for (const other of vacancy.candidates) {
       if (!alternatives.has(other)) alternatives.set(other, []);
       if (other !== broker) alternatives.get(other)!.push(vacancy);

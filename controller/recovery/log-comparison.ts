@@ -234,7 +234,7 @@ export class LogComparison {
     const backlog = this.#backlog.size(this.#clock.monotonic());
     // Responses arrive faster than elections are committed, and would otherwise fill the memory.
     const visits = this.#isPaced ? TICK_COMPARISONS_MAX - backlog : this.#open.size;
-    for (let left = visits; left > 0 && this.#open.size > 0; ) {
+    for (let left = visits; left > 0 && this.#open.size > 0;) {
       const next = this.#turn.next();
       if (next.done === true) this.#turn = this.#open.values();
       else {

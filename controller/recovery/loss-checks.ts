@@ -1,6 +1,5 @@
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { type BrokerId, type LeaderEpoch, partitionKey } from "#base/ids.ts";
-import { getOrCreate } from "#base/maps.ts";
 import type { LogEnds, PartitionName } from "#contract/control.ts";
 import { type LossResult, pendingCheckOf } from "#contract/loss-check.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -84,7 +83,7 @@ export class LossChecks {
       if (returned.length === 0) this.#due.delete(key);
       for (const { broker } of returned) {
         if (isAlive(state, broker) && !this.#beingAsked.has(broker))
-          getOrCreate(questions, broker, () => []).push(name);
+          questions.getOrInsertComputed(broker, () => []).push(name);
       }
     }
     for (const [broker, partitions] of questions) void this.#ask(broker, partitions.slice(0, QUERY_PARTITIONS_MAX));

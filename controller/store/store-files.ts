@@ -108,7 +108,7 @@ function replayJournal(file: Uint8Array | null, content: StoreContent): string |
   if (file === null) return content.snapshotBytes === 0 ? null : "it is missing";
   let changeCount = 0;
   let number: number | null = null;
-  for (let at = 0; at < file.length; ) {
+  for (let at = 0; at < file.length;) {
     const read = readRecord(file, at);
     if (read.kind === "torn") break;
     if (read.kind === "corrupt") return `${read.reason} at byte ${at}`;

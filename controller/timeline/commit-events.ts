@@ -1,5 +1,4 @@
 import type { TopicId } from "#base/ids.ts";
-import { getOrCreate } from "#base/maps.ts";
 import type { ClusterEvent, EventEffect, EventPosition, TopicChange } from "#contract/cluster-events.ts";
 import { changeBytes, EVENT_BYTES_MAX } from "#contract/event-history.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
@@ -27,8 +26,8 @@ class EventDraft {
 
   /** The list to which the caller appends the affected partitions. */
   partitions(effect: EventEffect, topic: string): number[] {
-    const topics = getOrCreate(this.#effects, effect, () => new Map());
-    return getOrCreate(topics, topic, () => []);
+    const topics = this.#effects.getOrInsertComputed(effect, () => new Map());
+    return topics.getOrInsertComputed(topic, () => []);
   }
 
   finish(): UntimedEvent {

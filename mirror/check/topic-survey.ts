@@ -159,7 +159,7 @@ async function readMessageFormats(
   const readFirst = async ({ topic, partition, beginning, end }: KnownOffsets): Promise<void> => {
     const read = { topic, topicId: ids.get(topic)!, partition, maxBytes: FIRST_BATCH_BYTES, isCommittedOnly: false };
     // Retention may delete the first batch before it is read.
-    for (let offset = Number(beginning); offset < Number(end); ) {
+    for (let offset = Number(beginning); offset < Number(end);) {
       const { batches, logStart } = await reader.read({ ...read, offset });
       for (const batch of batches) formats.set(topic, Math.min(formats.get(topic) ?? MAGIC_V2, magicOf(batch, 0)));
       offset = logStart > offset ? logStart : Infinity;

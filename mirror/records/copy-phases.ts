@@ -2,14 +2,7 @@ import { assert } from "#base/assert.ts";
 
 /** In the phases that end with -ing, a request is in flight or a fetcher has the partition. In the others it waits. */
 export type Phase =
-  | "unlocated"
-  | "locating"
-  | "reporting"
-  | "located"
-  | "fetching"
-  | "outOfRange"
-  | "listing"
-  | "stopped";
+  "unlocated" | "locating" | "reporting" | "located" | "fetching" | "outOfRange" | "listing" | "stopped";
 
 /** The work that a waiting partition needs: read the target's position, fetch, or list the source's offsets. */
 export type Step = "locate" | "fetch" | "list";

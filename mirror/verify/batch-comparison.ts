@@ -73,7 +73,7 @@ export class BatchComparison {
     const targets = this.#logs.target.batches(range, sizes.fetchBytes);
     let [source, target] = [(await sources.next()).value, (await targets.next()).value];
     const baseOf = (batch?: Uint8Array): number => (batch === undefined ? Infinity : baseOffsetOf(batch, 0));
-    for (let sizeBytes = 0; source !== undefined || target !== undefined; ) {
+    for (let sizeBytes = 0; source !== undefined || target !== undefined;) {
       const order = baseOf(source) - baseOf(target);
       const batch = order <= 0 ? source! : target!;
       if (order === 0) this.#comparePair({ source: source!, target: target! });

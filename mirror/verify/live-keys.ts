@@ -45,7 +45,7 @@ async function scan(
   { from, keysMax }: { from: number; keysMax: number },
 ): Promise<Scan | null> {
   const latest: Scan["latest"] = new Map();
-  for (let [offset, goal, extensions] = [from, from, 0]; ; ) {
+  for (let [offset, goal, extensions] = [from, from, 0]; ;) {
     const { batches, aborted, next, end } = await log.read({ offset, maxBytes: SCAN_BYTES, isCommittedOnly: true });
     const readable = new ReadableBatches(aborted.toSorted((a, b) => a.firstOffset - b.firstOffset));
     for (const batch of batches) {

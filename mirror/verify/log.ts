@@ -60,7 +60,7 @@ export class Log {
 
   /** The batches that have records and overlap the range, with markers and uncommitted records. */
   async *batches({ from, to }: Range, maxBytes = SAMPLE_BYTES): AsyncGenerator<Uint8Array, undefined> {
-    for (let offset = Math.max(from, this.start); offset < Math.min(to, this.end); ) {
+    for (let offset = Math.max(from, this.start); offset < Math.min(to, this.end);) {
       const { batches, next } = await this.read({ offset, maxBytes, isCommittedOnly: false });
       for (const batch of batches) {
         if (baseOffsetOf(batch, 0) >= to) return;

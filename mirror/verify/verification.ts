@@ -38,7 +38,7 @@ export async function settled(
   { clock, timeoutMs }: Pick<Verification, "clock" | "timeoutMs">,
   compare: () => Promise<Difference[]>,
 ): Promise<Difference[]> {
-  for (const deadlineMs = clock.monotonic() + timeoutMs; ; ) {
+  for (const deadlineMs = clock.monotonic() + timeoutMs; ;) {
     const isLast = clock.monotonic() >= deadlineMs;
     const differences = await compare();
     if (isLast || !differences.some(({ isPending }) => isPending)) return differences;

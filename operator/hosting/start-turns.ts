@@ -28,7 +28,7 @@ export class StartTurns {
   async #hold(started: Promise<void>): Promise<void> {
     const clock = this.#clock;
     const untilMs = clock.monotonic() + TURN_MS_MAX;
-    for (let spareMs = 0; spareMs < SPARE_MS && clock.monotonic() < untilMs; ) {
+    for (let spareMs = 0; spareMs < SPARE_MS && clock.monotonic() < untilMs;) {
       const lateAtMs = clock.monotonic() + 1.5 * TICK_MS;
       if ((await within(clock, TICK_MS, started)) !== null) return;
       if (clock.monotonic() < lateAtMs) spareMs += TICK_MS;

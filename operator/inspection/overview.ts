@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
 import type { BrokerId } from "#base/ids.ts";
-import { getOrCreate } from "#base/maps.ts";
 import { runAtOnce } from "#base/time-slices.ts";
 import { isMissing, targetFactor } from "#contract/assignments.ts";
 import { type BalancingOptions, DEFAULT_BALANCING, isExcludedTopic } from "#contract/balancing.ts";
@@ -99,7 +98,7 @@ export function* overviewOf(
 
 function byReplica(rows: readonly PartitionRow[]): Map<BrokerId, PartitionRow[]> {
   const hosted = new Map<BrokerId, PartitionRow[]>();
-  for (const row of rows) for (const broker of row.replicas) getOrCreate(hosted, broker, () => []).push(row);
+  for (const row of rows) for (const broker of row.replicas) hosted.getOrInsertComputed(broker, () => []).push(row);
   return hosted;
 }
 

@@ -1,5 +1,4 @@
 import type { BrokerId } from "#base/ids.ts";
-import { getOrCreate } from "#base/maps.ts";
 import { withoutRange } from "#base/offset-ranges.ts";
 import { mapInSteps } from "#base/time-slices.ts";
 import { isMissing, isUnderReplicated, targetFactor } from "#contract/assignments.ts";
@@ -136,7 +135,7 @@ function* electionAdviceOf(
   const awaited = new Map<WaitReason, Set<BrokerId>>();
   const partitions = yield* mapInSteps(offline, (row) => {
     const wait = view.waitOf(row);
-    for (const broker of wait.brokers) getOrCreate(awaited, wait.reason, () => new Set<BrokerId>()).add(broker);
+    for (const broker of wait.brokers) awaited.getOrInsertComputed(wait.reason, () => new Set<BrokerId>()).add(broker);
     const topic = view.topic(row.topicId)?.name ?? row.topicId;
     return { topic, partition: row.partition, isElectable: isElectionAdvised(row, wait, view.broker) };
   });

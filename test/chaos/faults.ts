@@ -13,8 +13,9 @@ const PARTITION_MS_MAX = 8000;
 export function processFaults(cluster: ChaosCluster, survivors: readonly Member[]): Faults {
   const mortal = (members: readonly Member[]): Member[] => members.filter((one) => !survivors.includes(one));
   const brokers = mortal(cluster.brokers);
-  const kill = async (members: readonly Member[]): Promise<void> =>
-    void (await Promise.all(members.map((one) => one.restart("SIGKILL"))));
+  const kill = async (members: readonly Member[]): Promise<void> => {
+    await Promise.all(members.map((one) => one.restart("SIGKILL")));
+  };
   const always: Faults = {
     "broker killed": (random) => kill([random.pick(brokers)]),
     "broker stopped": (random) => random.pick(brokers).restart("SIGTERM"),

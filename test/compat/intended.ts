@@ -6,7 +6,7 @@ import type { Intended } from "./surface.ts";
  */
 export const intended: readonly Intended[] = [];
 
-/** A released behaviour that was a wrong result, and that `make compat` cannot see. */
+/** A released behaviour that was a wrong result or is no longer supported, and that `make compat` cannot see. */
 export interface Corrected {
   /** Its entry in CHANGELOG.md, which says what an affected user has to do. */
   readonly title: string;
@@ -16,6 +16,11 @@ export interface Corrected {
 }
 
 export const corrected: readonly Corrected[] = [
+  {
+    title: "The npm package and a clone need Node 26 or later",
+    reason: "Older versions ran brokers without sendfile and syncfs, or downloaded another Node at run time.",
+    test: "package/check.ts",
+  },
   {
     title: "The topic of a deleted Topic is deleted after 24 hours",
     reason: "One kubectl delete or GitOps prune destroyed the records within seconds.",

@@ -48,7 +48,9 @@ async function runInTerminal(text: string, { cwd, env }: Shell): Promise<[string
   const child = spawn("bash", ["--norc", "-uc", text], { cwd, env: { ...process.env, ...env }, detached: true });
   const closed = once(child, "close");
   const isRunning = (): boolean => child.exitCode === null && child.signalCode === null;
-  const interrupt = (): void => void (isRunning() && process.kill(-child.pid!, "SIGINT"));
+  const interrupt = (): void => {
+    if (isRunning()) process.kill(-child.pid!, "SIGINT");
+  };
   process.once("exit", interrupt);
   let output = "";
   for (const stream of [child.stdout, child.stderr]) {

@@ -18,7 +18,7 @@ const { values } = parseArgs({
 /** Removes one part after another, as long as the scenario violates the same property. */
 async function shrunk(scenario: Scenario, property: Property): Promise<Scenario> {
   let smallest = scenario;
-  for (let index = 0; index < simplificationsOf(smallest).length; ) {
+  for (let index = 0; index < simplificationsOf(smallest).length;) {
     const simpler = simplificationsOf(smallest)[index]!;
     if ((await new Run(simpler).execute())?.property === property) smallest = simpler;
     else index++;

@@ -2,7 +2,6 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { getOrCreate } from "#base/maps.ts";
 import { prometheusProgram } from "../../tools/debian-prometheus.ts";
 import { metricsIn, readRules, ruleFile } from "../../tools/rules/rule-file.ts";
 
@@ -44,7 +43,7 @@ export class Prometheus {
       for (const sample of [up, ...(samples ?? [])].filter(({ name }) => ALERTED_METRICS.has(name))) {
         const pairs = Object.entries({ ...sample.labels, ...labels }).map(([key, value]) => `${key}="${value}"`);
         const series = `${sample.name}{${pairs.join(",")}}`;
-        getOrCreate(this.#series, series, () => [])[this.#scrapes] = sample.value;
+        this.#series.getOrInsertComputed(series, () => [])[this.#scrapes] = sample.value;
       }
     }
     this.#scrapes++;

@@ -1,7 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
 import { type Logger, silent } from "#base/logging.ts";
-import { getOrCreate } from "#base/maps.ts";
 import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { ControllerStatus } from "#contract/controller-status.ts";
 import { podOptions } from "../../broker/process/pod-options.ts";
@@ -126,7 +125,7 @@ export class Site extends FakePlatform {
 
   volumeOf(broker: number): ClaimedVolume {
     const uid = this.kubernetes.see("PersistentVolumeClaim", `data-${podNameOf(broker)}`)?.metadata.uid ?? "";
-    return getOrCreate(this.#volumes, uid, () => new ClaimedVolume(this.#random.split(uid)));
+    return this.#volumes.getOrInsertComputed(uid, () => new ClaimedVolume(this.#random.split(uid)));
   }
 
   /** Changes the Cluster's spec. */
@@ -177,7 +176,7 @@ export class Site extends FakePlatform {
     const { broker, name, uid, image, configHash = "" } = brokerPodOf(pod)!;
     if (image === MISSING_IMAGE) return "ImagePullBackOff";
     if (this.#crashing.has(broker)) return "CrashLoopBackOff";
-    const container = getOrCreate(this.brokers, broker, () => {
+    const container = this.brokers.getOrInsertComputed(broker, () => {
       const json = dataOf(this.kubernetes.see("ConfigMap", namesOf(CLUSTER.name).configMap))[configKeyOf(configHash)];
       const options = podOptions(json ?? "", { POD_NAME: name, POD_NAMESPACE: CLUSTER.namespace, POD_IP: name }, name);
       const ports = { ...this.#portsOf(this.#newProcess(name)), network: this.network, claimed: this.volumeOf(broker) };

@@ -1,5 +1,4 @@
 import { type BrokerEpoch, type BrokerId, brokerId, partitionEpoch, partitionIndex, type TopicId } from "#base/ids.ts";
-import { getOrCreate } from "#base/maps.ts";
 import type { PartitionName, Registration } from "#contract/control.ts";
 import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -101,7 +100,7 @@ export class Controller {
 
   next(from: number, event: Event): Transition {
     const { state, transitions } = this.states[from]!;
-    return getOrCreate(transitions, JSON.stringify(event), () => {
+    return transitions.getOrInsertComputed(JSON.stringify(event), () => {
       const result = run(state, event);
       return { to: result.state === state ? from : this.#indexOf(result.state), answer: result.answer };
     });
@@ -118,10 +117,10 @@ export class Controller {
     const { lossCheck: _, ...found } = partitionOf(state, PARTITION)!;
     const row = { ...found, partitionEpoch: CURRENT_EPOCH, ...(found.surplus && { surplusEpoch: CURRENT_EPOCH }) };
     const fields = Object.entries(row).toSorted(([a], [b]) => a.localeCompare(b));
-    const rowIndex = getOrCreate(this.#rowIndexes, JSON.stringify(fields), () => this.rows.push(row) - 1);
+    const rowIndex = this.#rowIndexes.getOrInsertComputed(JSON.stringify(fields), () => this.rows.push(row) - 1);
     const alive = [...state.brokers.keys()].filter((id) => isAlive(state, id));
     const demoted = [...state.brokers.keys()].filter((id) => isDemoted(state, id));
-    return getOrCreate(this.#stateIndexes, `${rowIndex} ${alive.join()} ${demoted.join()}`, () => {
+    return this.#stateIndexes.getOrInsertComputed(`${rowIndex} ${alive.join()} ${demoted.join()}`, () => {
       const stored = storedOf(this.#initial);
       const brokers = stored.brokers.map((broker) => {
         const { demotion } = state.brokers.get(broker.id)!;

@@ -1,4 +1,3 @@
-import { getOrCreate } from "#base/maps.ts";
 import { SeededRandom } from "../harness/random.ts";
 import { type Bounds, type Budget, FAULTS, WALKED } from "./bounds.ts";
 import { Controller } from "./controller.ts";
@@ -73,7 +72,7 @@ export function walks({ firstSeed, count }: { firstSeed: number; count: number }
   const historyOf = (seed: number): History => {
     const random = new SeededRandom(seed, "walk");
     const bounds = boundsOf(random);
-    const controller = getOrCreate(controllers, bounds.isFlushed, () => new Controller(bounds));
+    const controller = controllers.getOrInsertComputed(bounds.isFlushed, () => new Controller(bounds));
     const history = new History(initialWorld(bounds, controller));
     walk(history, random);
     return history;

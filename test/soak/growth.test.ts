@@ -31,7 +31,9 @@ test("the short form fails only for a measure that grows in every round", async 
   let cycles = 0;
   const subject: Subject = {
     ...{ exceptions: [], cyclesPerRound: 3, coreShare: 1, pids: () => [], stop: async () => {} },
-    cycle: async () => void cycles++,
+    cycle: async () => {
+      cycles++;
+    },
     sample: async () => ({ leak: cycles, cache: Math.min(cycles, 20), backlog: Math.max(cycles, 15) }),
   };
   const growth = await new SoakRun(subject, { record() {}, print() {} }).short(0);

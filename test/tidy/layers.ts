@@ -259,8 +259,7 @@ const webConsole: readonly Layer[] = [
 const around: readonly Layer[] = [
   {
     path: "package",
-    // The launcher for an unsupported Node has to exit with npm, as the command does.
-    may: ["cli/local/launch-context", "cli/local/test-cluster-messages", "console/server/assets", testing],
+    may: ["cli/local/test-cluster-messages", "console/server/assets", testing],
     hint: "the build finds the files to pack by following imports, and imports none of them",
   },
   {

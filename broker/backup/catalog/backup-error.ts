@@ -4,12 +4,7 @@ import { isBadObjectError } from "../../remote/format/bad-object.ts";
 
 /** They are also reasons of a condition. */
 export type BackupFailure =
-  | "NoBackup"
-  | "ClusterIdRequired"
-  | "PointNotFound"
-  | "PinRejected"
-  | "BackupDamaged"
-  | "SourceStillWriting";
+  "NoBackup" | "ClusterIdRequired" | "PointNotFound" | "PinRejected" | "BackupDamaged" | "SourceStillWriting";
 
 /** The object store works, but it has nothing that fits the request. The message is one line with a remedy. */
 export class BackupError extends Error {

@@ -23,7 +23,7 @@ export async function* readSegment(
 ): AsyncGenerator<Uint8Array> {
   const key = historyKeys.segment(partition, segment);
   const { index } = await readFooter(store, { key, segment });
-  for (let offset = segment.baseOffset; offset < segment.endOffset; ) {
+  for (let offset = segment.baseOffset; offset < segment.endOffset;) {
     const span = spanFrom(index, { first: blockAt(index, offset), maxBytes: RANGE_BYTES, belowOffset: Infinity });
     const { bytes, endOffset } = await readBlocks(store, { key, index }, span);
     yield bytes;

@@ -13,7 +13,7 @@ export async function* readAhead<Item, Result>(
 ): AsyncGenerator<Result> {
   const running: { readonly result: Promise<Result>; readonly sizeBytes: number }[] = [];
   let runningBytes = 0;
-  for (let next = 0; next < items.length || running.length > 0; ) {
+  for (let next = 0; next < items.length || running.length > 0;) {
     while (next < items.length && running.length < limits.itemsMax) {
       const sizeBytes = limits.bytesOf(items[next]!);
       if (running.length > 0 && runningBytes + sizeBytes > limits.bytesMax) break;

@@ -88,7 +88,7 @@ export class StoredBackup {
     if (newest === null) return null;
     let oldest = newest;
     // `skipMs` doubles while complete points lie beyond it. At 0, this reads page after page.
-    for (let skipMs = 0, after = newest.key; ; ) {
+    for (let skipMs = 0, after = newest.key; ;) {
       const start = skipMs === 0 ? after : this.keys.pointsAt(oldest.timeMs - skipMs);
       const { objects, isTruncated } = await this.store.list(this.keys.pointsPrefix, { after: start });
       const complete = this.#asPoints(objects).filter(({ isPartial }) => !isPartial);

@@ -133,7 +133,7 @@ export class DiskCopy implements PartitionCopy {
     { from, to }: { readonly from: Offset; readonly to: Offset },
   ): AsyncGenerator<Uint8Array> {
     const { remote, config } = this.#host;
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const maxBytes = Math.min(RANGE_BYTES, config().remoteFetchBytesPerSecondMax);
       const span = spanFrom(object.index, { first: blockAt(object.index, at), maxBytes, belowOffset: to });
       await remote.reader.admitDownload(span.sizeBytes);

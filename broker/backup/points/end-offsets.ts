@@ -10,8 +10,7 @@ const CATCH_UP_MS_MAX = 1000;
 const CATCH_UP_POLL_MS = 5;
 
 export type EndOffsets =
-  | { readonly kind: "taken"; readonly partitionCount: number }
-  | { readonly kind: "failed"; readonly problem: Problem };
+  { readonly kind: "taken"; readonly partitionCount: number } | { readonly kind: "failed"; readonly problem: Problem };
 
 /**
  * Has the brokers take end offsets that are consistent with each other (docs/adr/0049). Each step ends on all brokers

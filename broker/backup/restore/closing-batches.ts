@@ -67,7 +67,7 @@ async function replay<State extends { apply(chunks: readonly Uint8Array[]): Offs
   { log, logStart, clock }: Closing,
   state: State,
 ): Promise<State> {
-  for (let at = higherOffset(logStart, log.logStart); at < log.logEnd; ) {
+  for (let at = higherOffset(logStart, log.logStart); at < log.logEnd;) {
     const next = state.apply(await log.read(at, { endOffset: log.logEnd, maxBytes: READ_BYTES }));
     assert(next !== null && next > at, "a log has records below its end");
     at = next;

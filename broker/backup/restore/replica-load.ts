@@ -96,7 +96,7 @@ export class ReplicaLoad {
   /** Covers the lost offsets at the log end, if there are any. Rejects with LoadError. */
   async skipHole(): Promise<void> {
     // A disk error ends a step without an append.
-    for (let end = -1; this.#hasStart && this.isWanted && this.next > end; ) {
+    for (let end = -1; this.#hasStart && this.isWanted && this.next > end;) {
       end = this.next;
       const placeholder = nextPlaceholder(this.replica.log, this.entry.holes);
       if (placeholder !== null) await this.#append(placeholder);

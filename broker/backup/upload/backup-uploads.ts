@@ -198,7 +198,7 @@ export class BackupUploads {
   async #bundleUpTo(target: Target): Promise<void> {
     const { coverage, to } = target;
     try {
-      for (let restarts = 0; coverage.end < to; ) {
+      for (let restarts = 0; coverage.end < to;) {
         const outcome = await this.#bundles.addChunk(coverage, to);
         if (outcome === null) return;
         if (outcome === "added") continue;

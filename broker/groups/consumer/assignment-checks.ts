@@ -1,6 +1,5 @@
 import { assert } from "#base/assert.ts";
 import type { TopicId } from "#base/ids.ts";
-import { getOrCreate } from "#base/maps.ts";
 import type { Assignor, Partitions, Subscriber } from "./assignment.ts";
 
 /** The assignor's result, asserted to give each partition of a subscribed topic to exactly one of its subscribers. */
@@ -39,7 +38,7 @@ export function assignedIn(
     assert(target !== undefined, "every member gets a target assignment");
     for (const [topic, partitions] of target) {
       assert(topics.has(topic), "a member is assigned only topics that it subscribes to");
-      const all = getOrCreate(assigned, topic, () => new Set<number>());
+      const all = assigned.getOrInsertComputed(topic, () => new Set<number>());
       const sizeBefore = all.size;
       for (const partition of partitions) all.add(partition);
       assert(!isExclusive || all.size === sizeBefore + partitions.size, "a partition is assigned to only one member");

@@ -1,6 +1,6 @@
 import { CompactMap } from "#base/compact-map.ts";
 import type { TopicId } from "#base/ids.ts";
-import { addCount, getOrCreate } from "#base/maps.ts";
+import { addCount } from "#base/maps.ts";
 import { stringBytes } from "../../client-state/state-kinds.ts";
 import { assignmentBytes, memberBytes, topicNamesBytes } from "../group-memory.ts";
 import type { Partitions } from "./assignment.ts";
@@ -166,7 +166,8 @@ export class GroupTables {
   #hold(member: string, parts: readonly HeldPartitions[]): void {
     for (const held of parts) {
       for (const [topic, partitions] of held) {
-        const holders = getOrCreate(this.#holders, topic, () => new Map<number, string>());
+        let holders = this.#holders.get(topic);
+        if (holders === undefined) this.#holders.set(topic, (holders = new Map()));
         for (const partition of partitions.keys()) holders.set(partition, member);
       }
     }

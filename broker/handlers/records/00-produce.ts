@@ -215,7 +215,7 @@ class ProduceOperation {
 
   async #stepToEnd(): Promise<void> {
     const { slices, clock } = this.#broker;
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       if (slices.isUsedUp) await slices.wait();
       if (!this.#isWanted()) return;
       const unchecked = this.#unchecked;

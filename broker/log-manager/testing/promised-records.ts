@@ -54,7 +54,7 @@ export class PromisedRecords {
   /** Every record outside the damaged ranges is the one that was appended there. Resolves to their offsets. */
   async checkReadable(log: PartitionLog): Promise<Set<number>> {
     const found = new Set<number>();
-    for (let next = log.localStart; next < log.logEnd; ) {
+    for (let next = log.localStart; next < log.logEnd;) {
       const from = next;
       const views = await log.read(from, { endOffset: log.logEnd, maxBytes: 1 << 20 }).catch((error: unknown) => {
         if (!log.damage.ranges.some((range) => range.from <= from && from < range.to)) throw error;

@@ -113,7 +113,7 @@ export class SegmentBuilder {
   #addBatches(chunk: Uint8Array): void {
     const blockBytes = this.#options.blockBytes ?? BLOCK_BYTES;
     let summedEnd = 0;
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const end = batchEnd(chunk, at, chunk.length);
       const defect = end < 0 ? "is incomplete" : this.#defectOf(chunk, at);
       if (defect !== null) throw new TidemarkError("LOG_CORRUPT", `the batch at offset ${this.#endOffset} ${defect}`);

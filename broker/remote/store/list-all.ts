@@ -22,7 +22,7 @@ export async function* listed(
 
 /** The names that follow `prefix` up to the next slash, with one request for each. */
 export async function* listedDirectories(store: ObjectStore, prefix: string): AsyncGenerator<string> {
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const { objects, isTruncated } = await store.list(prefix, { after });
     const inside = objects.find(({ key }) => key.includes("/", prefix.length));
     if (inside === undefined) {

@@ -48,7 +48,7 @@ export class SuppliedLog implements BatchSource {
 
   async read(from: Offset, { endOffset, maxBytes }: ReadLimits): Promise<Uint8Array[]> {
     const batches: Uint8Array[] = [];
-    for (let at = from, sizeBytes = 0; at < endOffset && sizeBytes < maxBytes; ) {
+    for (let at = from, sizeBytes = 0; at < endOffset && sizeBytes < maxBytes;) {
       const found = await this.#cursor.at({ from: at, to: endOffset });
       // The outcome of a batch without records is unknown, and the lost object may have had its records.
       if (found.kind !== "copy" || found.outcome === "unknown") {

@@ -34,7 +34,7 @@ export const isPrefixOf = (log: History, manifest: Manifest): boolean =>
 /** The leader epochs of the log's records in `[from, to)`, as far as the log knows them. */
 export function epochsBetween(log: History, { from, to }: { from: Offset; to: Offset }): EpochStart[] {
   const epochs: EpochStart[] = [];
-  for (let end = to; end > from; ) {
+  for (let end = to; end > from;) {
     const epoch = log.epochAt(plusRecords(end, -1));
     const startOffset = epoch === NO_EPOCH ? null : log.epochStart(epoch);
     if (startOffset === null || startOffset >= end) break;

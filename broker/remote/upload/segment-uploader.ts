@@ -138,7 +138,7 @@ export class SegmentUploader {
     const { log } = this.#term.replica;
     const segmentBytes = this.#term.context.config().remoteSegmentBytes;
     let builder: SegmentBuilder | null = null;
-    for (let at = from, leftBytes = segmentBytes; leftBytes > 0; ) {
+    for (let at = from, leftBytes = segmentBytes; leftBytes > 0;) {
       const damaged = source.damage.firstFrom(at);
       const endOffset = damaged === undefined || damaged.from <= from ? to : lowerOffset(to, damaged.from);
       const bounds = { endOffset, maxBytes: Math.min(READ_BLOCK_BYTES, leftBytes) };
@@ -169,7 +169,7 @@ export class SegmentUploader {
   }
 
   async *#batches(source: BatchSource, { baseOffset, endOffset }: BuiltSegment): AsyncGenerator<Uint8Array> {
-    for (let at = baseOffset; at < endOffset; ) {
+    for (let at = baseOffset; at < endOffset;) {
       const chunks = await this.#read(source, at, { endOffset, maxBytes: READ_BLOCK_BYTES });
       if (chunks.length === 0) throw new TidemarkError("REFUSED", `offset ${at} was deleted during its upload`);
       at = offsetAfter(chunks.at(-1)!);

@@ -49,7 +49,7 @@ export function contiguousBatches(
   let from = 0;
   let next = logEnd;
   let coveredEnd = gapEnd;
-  for (let at = 0; at < records.length; ) {
+  for (let at = 0; at < records.length;) {
     const end = batchEnd(records, at, records.length);
     const rejection = frameRejection(records, at, end) ?? headerRejection(records, at, { next, offsetMax });
     if (rejection !== null) return rejection;
@@ -80,7 +80,7 @@ const isGap = (bytes: Uint8Array, at: number, next: Offset): boolean =>
   isPlaceholder(bytes, at) || (recordsCountOf(bytes, at) === 0 && baseOffsetOf(bytes, at) < next);
 
 function* placeholders(gap: { from: Offset; to: Offset; leaderEpoch: LeaderEpoch }): Generator<Uint8Array> {
-  for (let baseOffset = gap.from; baseOffset < gap.to; ) {
+  for (let baseOffset = gap.from; baseOffset < gap.to;) {
     const end = lowerOffset(gap.to, plusRecords(baseOffset, OFFSET_DELTA_MAX));
     yield emptyBatch({ baseOffset, lastOffset: plusRecords(end, -1), leaderEpoch: gap.leaderEpoch, isSourceGap: true });
     baseOffset = end;

@@ -102,7 +102,7 @@ export class ProducerLimit<Replica extends ProducingReplica> {
     this.#recount();
     if (this.#isCrowded) this.#expireMirrored();
     const before = this.#count;
-    for (let idleMs = expirationMs; this.#isCrowded && idleMs > IDLE_MS_MIN; ) {
+    for (let idleMs = expirationMs; this.#isCrowded && idleMs > IDLE_MS_MIN;) {
       idleMs = Math.max(IDLE_MS_MIN, idleMs / 4);
       this.#expireIdle(idleMs);
     }

@@ -162,7 +162,7 @@ export class TieredCluster {
   async localValues(id: number): Promise<string[]> {
     const { log } = this.cluster.replica(id);
     const values: string[] = [];
-    for (let next = log.localStart; next < log.logEnd; ) {
+    for (let next = log.localStart; next < log.logEnd;) {
       const chunks = await log.read(offset(next), { endOffset: log.logEnd, maxBytes: 10_000 });
       values.push(...valuesOf(chunks).map((value) => value.trim()));
       next = endOf(chunks.at(-1)!);

@@ -189,7 +189,7 @@ export class TransactingCluster {
   async #check(id: number): Promise<void> {
     const replica = this.cluster.replica(id);
     const shown = new Set<string>();
-    for (let at = replica.log.logStart; at < replica.lastStableOffset; ) {
+    for (let at = replica.log.logStart; at < replica.lastStableOffset;) {
       const maxBytes = 1 + this.#below(500);
       const read = await replica.read(at, { maxBytes, upTo: "stable", ofFollower: true });
       assert(read.kind === "records", `replica ${id} can be read from ${at}`);

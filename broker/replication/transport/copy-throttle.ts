@@ -1,6 +1,5 @@
 import type { Clock } from "#base/clock.ts";
 import { type BrokerId, partitionKey, type TopicId } from "#base/ids.ts";
-import { getOrCreate } from "#base/maps.ts";
 import { RateLimiter } from "#base/rate-limiter.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { FOLLOWER_RATE_KEY, LEADER_RATE_KEY, moveThrottleOf, type ThrottleDelay } from "#contract/throttles.ts";
@@ -75,7 +74,7 @@ export class CopyThrottle {
       if (pollMs === 0) continue;
       waitMs = Math.max(waitMs, pollMs);
       const side = budget === this.#sent ? "leader" : budget === this.#taken.get(follower) ? "follower" : null;
-      if (side !== null) getOrCreate(this.#delayed[side], follower, () => new Set()).add(copied);
+      if (side !== null) this.#delayed[side].getOrInsertComputed(follower, () => new Set()).add(copied);
     }
     return waitMs;
   }
@@ -119,7 +118,10 @@ export class CopyThrottle {
   }
 
   #moveBudget(rate: number): RateLimiter {
-    const move = getOrCreate(this.#moves, rate, () => ({ budget: new RateLimiter(this.#clock, rate), isUsed: true }));
+    const move = this.#moves.getOrInsertComputed(rate, () => ({
+      budget: new RateLimiter(this.#clock, rate),
+      isUsed: true,
+    }));
     move.isUsed = true;
     return move.budget;
   }

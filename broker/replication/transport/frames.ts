@@ -203,14 +203,7 @@ export interface PingFrame {
 }
 
 export type FromFollower =
-  | HelloFrame
-  | OpenFrame
-  | AckFrame
-  | StartedFrame
-  | CheckedFrame
-  | SyncedFrame
-  | CloseFrame
-  | PingFrame;
+  HelloFrame | OpenFrame | AckFrame | StartedFrame | CheckedFrame | SyncedFrame | CloseFrame | PingFrame;
 type SmallFromLeader = OpenedFrame | MarksFrame | StartFrame | CheckFrame | SyncFrame | EndedFrame | PingFrame;
 export type FromLeader = SmallFromLeader | DataFrame | RemoteFrame | RestartPointFrame;
 

@@ -162,7 +162,12 @@ describe("a stream between brokers", () => {
   ])('that makes no progress warns "%s" after 10 s, and then once a minute', async (message, interrupt) => {
     const cluster = new TestCluster([1, 2], { minIsr: 1 });
     const reasons: unknown[] = [];
-    cluster.logger = { ...silent, warn: (line, fields) => void (line === message && reasons.push(fields?.["why"])) };
+    cluster.logger = {
+      ...silent,
+      warn: (line, fields) => {
+        if (line === message) reasons.push(fields?.["why"]);
+      },
+    };
     await cluster.start();
     await cluster.clock.advance(50);
     await interrupt(cluster);

@@ -9,7 +9,6 @@ import {
   type JWTVerifyOptions,
   jwtVerify,
 } from "jose";
-import { getOrCreate } from "#base/maps.ts";
 import { signatureAlgorithms } from "#contract/jwks.ts";
 import type { KeySet } from "./key-set.ts";
 
@@ -88,7 +87,7 @@ export class Jwt {
 const lookups = new WeakMap<KeySet, JWTVerifyGetKey>();
 
 function lookupOf(keySet: KeySet): JWTVerifyGetKey {
-  return getOrCreate(lookups, keySet, () => createLocalJWKSet({ keys: [...keySet.keys] }));
+  return lookups.getOrInsertComputed(keySet, () => createLocalJWKSet({ keys: [...keySet.keys] }));
 }
 
 async function verifiedClaims(text: string, lookup: JWTVerifyGetKey, options: JWTVerifyOptions): Promise<JWTPayload> {

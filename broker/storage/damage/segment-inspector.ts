@@ -136,7 +136,7 @@ export async function locate(
     if (seen.location !== null) throw FOUND;
   };
   let hasGap = false;
-  for (let place = start; seen.location === null; ) {
+  for (let place = start; seen.location === null;) {
     const gap = await nextGap(file, { start: place, expected }, { onBatch, onBlock }).catch((error: unknown) => {
       if (error !== FOUND) throw error;
       return null;

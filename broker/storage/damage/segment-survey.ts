@@ -59,7 +59,7 @@ export async function surveySegment(
   hooks: SurveyHooks = {},
 ): Promise<Gap[]> {
   const gaps: Gap[] = [];
-  for (let place = start; ; ) {
+  for (let place = start; ;) {
     const gap = await nextGap(file, { start: place, expected }, hooks);
     if (gap === null) return gaps;
     gaps.push(gap);
@@ -247,7 +247,7 @@ export async function readByPage(
   target: Uint8Array,
   { position, fill }: { position: number; fill: number },
 ): Promise<number> {
-  for (let at = 0; at < target.length; ) {
+  for (let at = 0; at < target.length;) {
     const page = target.subarray(at, at + PAGE_BYTES - ((position + at) % PAGE_BYTES));
     const length = await orUnreadable(file.read(page, position + at), null);
     if (length === null) page.fill(fill);

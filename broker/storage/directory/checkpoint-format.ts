@@ -181,7 +181,7 @@ const hasValidCrc = (line: Uint8Array): boolean =>
 
 function checkedLines(lines: readonly string[]): Uint8Array {
   const bytes = Buffer.from(lines.map((line) => `00000000 ${line}\n`).join(""));
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = bytes.indexOf(NEWLINE, at);
     const crc = crc32c(bytes.subarray(at + TEXT_AT, end));
     for (let digit = 0; digit < CRC_DIGITS; digit++) bytes[at + digit] = HEX[(crc >>> (28 - 4 * digit)) & 15]!;

@@ -10,8 +10,7 @@ const CHECKSUM_KEY = "tidemark.crc32c";
 const KEYS = ["cluster.id", "node.id", "directory.id"];
 
 export type MetaProperties =
-  | { readonly kind: "verified" | "unverified"; readonly owner: Owner }
-  | { readonly kind: "missing" | "damaged" };
+  { readonly kind: "verified" | "unverified"; readonly owner: Owner } | { readonly kind: "missing" | "damaged" };
 
 const linesOf = ({ clusterId, brokerId, storageId }: Owner): string =>
   `version=1\ncluster.id=${clusterId}\nnode.id=${brokerId}\ndirectory.id=${storageId}\n`;

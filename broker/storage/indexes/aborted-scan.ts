@@ -36,7 +36,7 @@ export async function scanAborted(
     open.delete(producerId);
     if (!marker.isCommit) found.push({ producerId, firstOffset, lastOffset: offset, stableEnd: firstOffset });
   };
-  for (let next = from; next < to || open.size > 0; ) {
+  for (let next = from; next < to || open.size > 0;) {
     const views = await read(next);
     if (views.length === 0 && open.size === 0) break;
     // The last stable offset has overlooked a transaction that began in a damaged range.

@@ -10,7 +10,7 @@ test.each([0.51, 1, 2])("a scan reads batches of %d blocks about once", async (b
   const block = new ScanBlock(10_000);
   const visited: number[] = [];
   let readBytes = 0;
-  for (let from = 0; from < bytes.length; ) {
+  for (let from = 0; from < bytes.length;) {
     const step = await block.scan(
       file,
       { from, to: bytes.length },

@@ -86,7 +86,7 @@ export async function* batchesOf(
   { from, to = segment.endOffset }: { from: Offset; to?: Offset },
 ): AsyncGenerator<Uint8Array> {
   const { endOffset } = expectedOf(log, segment);
-  for (let next = from; next < endOffset && next < to; ) {
+  for (let next = from; next < endOffset && next < to;) {
     const [view] = await log.reader.read(segment, next, { endOffset, maxBytes: SEARCH_BYTES, verify: true });
     if (view === undefined) return;
     for (const at of batchPositions(view)) next = plusRecords(lastOffsetOf(view, at), 1);

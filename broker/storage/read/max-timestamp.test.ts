@@ -90,10 +90,12 @@ async function change(
     case 2:
       return await log.truncateTo(within);
     case 3:
-      return void (await fixture.compact());
+      await fixture.compact();
+      return;
     case 4:
       await log.close();
-      return void (await fixture.open({ checkpoint: fixture.checkpoint, isCleanStart: true }));
+      await fixture.open({ checkpoint: fixture.checkpoint, isCleanStart: true });
+      return;
     default: {
       const timestampOf = (): number => (pick(10) === 0 ? -1 : pick(step + 30));
       const records = Array.from({ length: 1 + pick(4) }, () => ({

@@ -59,7 +59,7 @@ export async function readRecords(
   from: Offset,
   bounds: Bounds,
 ): Promise<Uint8Array[]> {
-  for (let at = from; ; ) {
+  for (let at = from; ;) {
     const views = await log.read(at, bounds);
     if (!beginsEmpty(views)) return views;
     const records = withoutEmptyHead(views);

@@ -35,7 +35,7 @@ async function epochOfBatch({ shared }: LogFolder, segment: Segment, offset: Off
   };
   await shared.files.use(segment.path, { create: false }, async (file) => {
     const block = new ScanBlock(PROBE_BYTES);
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       const step = await block.scan(file, { from: position, to: file.sizeBytes }, visit);
       position = step.position;
       isDone = step.kind !== "more";

@@ -87,7 +87,7 @@ async function* checkedByNeighbours(
   mayBeForeign: ForeignTest,
 ): AsyncGenerator<StrandedBatch> {
   let before = from;
-  for (let one = (await found.next()).value; one !== undefined; ) {
+  for (let one = (await found.next()).value; one !== undefined;) {
     const next = (await found.next()).value;
     const sides: [Place, Place][] = [[before, one.start]];
     if (next !== undefined) sides.push([one.end, next.start]);
@@ -110,7 +110,7 @@ async function* batchesIn(
   readable: ReadableFile,
   start: { position: number; from: Offset; sizeBytes: number },
 ): AsyncGenerator<Found> {
-  for (let { position } = start; position + BATCH_HEADER_BYTES <= start.sizeBytes; ) {
+  for (let { position } = start; position + BATCH_HEADER_BYTES <= start.sizeBytes;) {
     const restBytes = start.sizeBytes - position;
     const block = await readAt(readable, position, Math.min(BLOCK_BYTES, restBytes));
     if (block.length < BATCH_HEADER_BYTES) return;

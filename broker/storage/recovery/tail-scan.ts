@@ -165,7 +165,7 @@ class TailScan {
     let surplusAt: number | null = null;
     const isComplete = await this.#folder.shared.files.useExisting(segment.path, async (file) => {
       const expected = { sizeBytes: file.sizeBytes, endOffset, epochAt };
-      for (let place = start; ; ) {
+      for (let place = start; ;) {
         const gap = await nextGap(retryingReads(file), { start: place, expected }, hooks);
         if (gap === null) return true;
         const range = { from: gap.start.offset, to: gap.end.offset };

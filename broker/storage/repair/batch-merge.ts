@@ -35,7 +35,7 @@ export const keyOf = ({ body, keyStart, keyEnd }: RecordCursor): string =>
 export function visitRecords(batch: Uint8Array, visit: (record: RecordCursor) => void): void {
   if (isControl(batch, 0) || recordsCountOf(batch, 0) === 0) return;
   unlessMalformed(() => {
-    for (const record = new RecordCursor(batch, 0); record.next(); ) visit(record);
+    for (const record = new RecordCursor(batch, 0); record.next();) visit(record);
   });
 }
 

@@ -49,7 +49,7 @@ function isSameBatch(one: Uint8Array, other: Uint8Array): boolean {
 
 /** If the peer has a gap in its first page too, its batches may be the foreign ones. */
 async function continuesBeyondPage(peer: SourceCursor, { from, to }: { from: Offset; to: Offset }): Promise<boolean> {
-  for (let at = from, sizeBytes = 0; at < to && sizeBytes <= PAGE_BYTES; ) {
+  for (let at = from, sizeBytes = 0; at < to && sizeBytes <= PAGE_BYTES;) {
     const found = await peer.at({ from: at, to });
     if (found.kind !== "copy") return false;
     sizeBytes += found.batch.length;

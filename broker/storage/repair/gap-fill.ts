@@ -81,7 +81,7 @@ export class GapFill {
   /** Finds the tombstones in `after`, the rest of the log, that local compaction has removed. */
   async compareWithLocal(local: SourceCursor, after: OffsetRange): Promise<void> {
     let sizeBytes = 0;
-    for (let from = after.from; from < after.to; ) {
+    for (let from = after.from; from < after.to;) {
       const own = await local.at({ from, to: after.to });
       if (own.kind === "copy" && isReduced(own.batch)) {
         this.#removedEnd = own.end;
@@ -104,11 +104,13 @@ export class GapFill {
     range: OffsetRange & { readonly readTo: Offset },
     visit: (record: RecordCursor) => void,
   ): Promise<void> {
-    for (let { from } = range; from < range.to; ) {
+    for (let { from } = range; from < range.to;) {
       const found = await askAll(this.#peers, { from, to: range.readTo });
       const copies = copiesIn(found);
       for (const { batch } of outcomeOf(copies.filter(knowsOutcome)) === "committed" ? copies : []) {
-        visitRecords(batch, (record) => void (!record.hasValue && record.keyStart >= 0 && visit(record)));
+        visitRecords(batch, (record) => {
+          if (!record.hasValue && record.keyStart >= 0) visit(record);
+        });
       }
       from = nextOffset(found, range);
     }

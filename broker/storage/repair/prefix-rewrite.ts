@@ -70,7 +70,7 @@ export async function rewritePrefix(job: PrefixRewrite): Promise<void> {
 /** By producer id, the first offset of the transaction. */
 async function openTransactionsAt({ log, local, gap: { from: end } }: PrefixRewrite): Promise<Map<number, Offset>> {
   const { states, upTo } = await stateAtOrBelow(log, end);
-  for (let from = upTo; from < end; ) {
+  for (let from = upTo; from < end;) {
     const found = await local.at({ from, to: end });
     if (found.kind === "copy") states.update(found.batch, 0, { lastOffset: plusRecords(found.end, -1), nowMs: 0 });
     from = found.end;
@@ -113,7 +113,7 @@ async function rewriteSegment(
   const to = lowerOffset(segment.endOffset, job.gap.from);
   let firstChange: number | null = null;
   await copy.using(async () => {
-    for (let from = segment.baseOffset; from < to; ) {
+    for (let from = segment.baseOffset; from < to;) {
       const run = await log.turns.stable(() => readIntact(log, segment, { from, to, maxBytes: READ_BYTES }));
       editor.check(segment);
       if (!("batches" in run)) {

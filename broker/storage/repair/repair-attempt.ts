@@ -152,7 +152,7 @@ export class RepairAttempt {
 
   /** Writes what the other replicas have of the gaps in the range. */
   async #fetch({ from, to }: OffsetRange): Promise<void> {
-    for (let found = await this.#locate({ from, to }); found !== null; ) {
+    for (let found = await this.#locate({ from, to }); found !== null;) {
       const { start, end } = found.gap;
       await this.#fill(found, { from: start.offset, to: end.offset });
       found = await this.#locate({ from: end.offset, to });
@@ -164,7 +164,7 @@ export class RepairAttempt {
     const fill = new GapFill(this.#peers, { isCompacted, supersededEnd: compaction.supersededEnd }, this.#stranded);
     const state = { fill, isPrefixReady: false };
     let isCompared = !isCompacted;
-    for (let found: Located | null = first, at = from; found !== null && at < to; ) {
+    for (let found: Located | null = first, at = from; found !== null && at < to;) {
       const { segment, gap } = found;
       const wanted = { from: higherOffset(at, gap.start.offset), to: lowerOffset(to, gap.end.offset) };
       const maxBytes = Math.min(STEP_BYTES, this.editor.roomBytes(segment, gap));
@@ -233,7 +233,7 @@ export class RepairAttempt {
   }
 
   async #writePlaceholders(range: OffsetRange): Promise<void> {
-    for (let { from } = range; from < range.to; ) {
+    for (let { from } = range; from < range.to;) {
       const found = await this.#locate({ from, to: range.to });
       if (found === null) return;
       from = higherOffset(from, found.gap.start.offset);
@@ -307,7 +307,7 @@ export class RepairAttempt {
     let cleanedAt = -1;
     // A log has no segment while it is being reset.
     this.editor.check();
-    for (let from = higherOffset(range.from, log.segments[0]!.baseOffset); from < range.to; ) {
+    for (let from = higherOffset(range.from, log.segments[0]!.baseOffset); from < range.to;) {
       this.editor.check();
       const segment = segmentHolding(log.segments, from);
       if (segment === undefined || from >= segment.endOffset) return null;

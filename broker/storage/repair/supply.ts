@@ -46,8 +46,7 @@ export interface SuppliedBatches {
 
 /** `missing`: the replica has no intact batch from the requested offset up to `to`. */
 export type Supply =
-  | SuppliedBatches
-  | { readonly kind: "missing"; readonly to: Offset; readonly start?: SuppliedStart };
+  SuppliedBatches | { readonly kind: "missing"; readonly to: Offset; readonly start?: SuppliedStart };
 
 /** A replica of the partition. Null if it does not respond, or if its log is not open. */
 export type Source = (request: SupplyRequest) => Promise<Supply | null>;

@@ -147,7 +147,7 @@ export class LogFixture {
 
   async readAll(from: Offset = this.log.logStart, maxBytes = 100_000): Promise<Uint8Array[]> {
     const all: Uint8Array[] = [];
-    for (let at = from; at < this.log.logEnd; ) {
+    for (let at = from; at < this.log.logEnd;) {
       const views = await this.log.read(at, { endOffset: this.log.logEnd, maxBytes });
       if (views.length === 0) throw new Error(`nothing at ${at}`);
       all.push(...views);

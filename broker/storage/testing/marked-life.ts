@@ -90,7 +90,7 @@ export class MarkedLife extends MortalLog {
     const endOffset = offset(to.stable);
     for (let from = 0; from < to.stable; from++) {
       const shown: string[] = [];
-      for (let at = offset(from); at < to.stable; ) {
+      for (let at = offset(from); at < to.stable;) {
         const views = await log.read(at, { endOffset, maxBytes: to.maxBytes });
         const end: Offset = endOf(views.at(-1)!);
         shown.push(...shownOf(views, await log.abortedBetween(at, end)));

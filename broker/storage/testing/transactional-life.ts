@@ -191,7 +191,7 @@ async function readCommitted(
   bounds: { endOffset: Offset; maxBytes: number },
 ): Promise<string[]> {
   const shown: string[] = [];
-  for (let at = from; at < bounds.endOffset; ) {
+  for (let at = from; at < bounds.endOffset;) {
     const views = await log.read(at, bounds);
     const end = endOf(views.at(-1)!);
     shown.push(...shownOf(views, await log.abortedBetween(at, end)));

@@ -1,5 +1,4 @@
 import { partitionKey } from "#base/ids.ts";
-import { getOrCreate } from "#base/maps.ts";
 import type { Disk } from "#ports/disk.ts";
 import { baseOffsetOf, batchPositions, leaderEpochOf, sizeBytesOf } from "#protocol/records/record-batch.ts";
 import { entriesOf, type LogName, logNameOf, writeOf } from "./commit-format.ts";
@@ -25,7 +24,11 @@ export async function logsIn(disk: Disk, { fileId, path }: LoggedFile): Promise<
   const logs = new Map<string, LoggedLog>();
   const add = (memberId: number, content: Buffer): void => {
     const name = logNameOf(content);
-    const log = getOrCreate(logs, partitionKey(name), () => ({ ...name, memberIds: new Set<number>(), sizeBytes: 0 }));
+    const log = logs.getOrInsertComputed(partitionKey(name), () => ({
+      ...name,
+      memberIds: new Set<number>(),
+      sizeBytes: 0,
+    }));
     log.memberIds.add(memberId);
     log.sizeBytes += content.length;
   };
@@ -68,7 +71,7 @@ export async function readBatches(
         for (const commit of commits) {
           for (const { memberId, content } of entriesOf(commit, (id) => byMember.has(id))) {
             if (content === null) continue;
-            getOrCreate(held, byMember.get(memberId)!, () => []).push(Buffer.concat(writeOf(content).chunks));
+            held.getOrInsertComputed(byMember.get(memberId)!, () => []).push(Buffer.concat(writeOf(content).chunks));
             heldBytes += content.length;
           }
           if (heldBytes > heldBytesMax) await flush(false);

@@ -1,6 +1,5 @@
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
-import { getOrCreate } from "#base/maps.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import type { DiskFile } from "#ports/disk.ts";
 import type { WalMember } from "../directory/stored-wal.ts";
@@ -55,7 +54,7 @@ export async function replay(
     const write = writeOf(content);
     const path = `${member.folder}/${logName(write.segment.baseOffset)}`;
     const create = (): Target => ({ path, result, writes: [], firstPosition: write.position, sizeBytes: null });
-    const target = getOrCreate(targets, path, create);
+    const target = targets.getOrInsertComputed(path, create);
     target.writes.push(write);
     target.firstPosition = Math.min(target.firstPosition, write.position);
     result.endOffset = higherOffset(result.endOffset, write.endOffset);
@@ -100,7 +99,7 @@ async function useEach(
 async function writeWindow(target: Target, segment: DiskFile): Promise<void> {
   target.sizeBytes ??= segment.sizeBytes;
   const writes = target.writes.toSorted((one, other) => one.position - other.position);
-  for (let at = 0; at < writes.length; ) {
+  for (let at = 0; at < writes.length;) {
     const { position } = writes[at]!;
     const chunks: Uint8Array[] = [];
     for (let end = position; writes[at]?.position === end; at++) {

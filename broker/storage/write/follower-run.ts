@@ -14,9 +14,7 @@ import {
 import type { BatchPlace, RollLimits, Segment } from "../segment.ts";
 
 export type FollowerAppend =
-  | { readonly kind: "appended" }
-  | { readonly kind: "corrupt"; readonly reason: string }
-  | { readonly kind: "gap" };
+  { readonly kind: "appended" } | { readonly kind: "corrupt"; readonly reason: string } | { readonly kind: "gap" };
 
 export const placeOf = (bytes: Uint8Array, at: number): BatchPlace => ({
   lastOffset: lastOffsetOf(bytes, at),
@@ -42,7 +40,7 @@ export function runEnd(
 export function faultOfRun(bytes: Uint8Array, log: { logEnd: Offset; epoch: LeaderEpoch }): FollowerAppend | null {
   let next: number = log.logEnd;
   let { epoch } = log;
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = batchEnd(bytes, at, bytes.length);
     if (end < 0) return { kind: "corrupt", reason: "the batch is truncated" };
     if (magicOf(bytes, at) !== MAGIC_V2) return { kind: "corrupt", reason: `unsupported magic ${magicOf(bytes, at)}` };

@@ -7,7 +7,9 @@ test("a buffer counts once and in full while a batch stands in it, and the oldes
   const hold = (name: string, bytes: Uint8Array): Droppable => {
     const stretch: Droppable = {
       memory: bytes.buffer,
-      drop: () => void (held.delete(name) && budget.release(stretch)),
+      drop: () => {
+        if (held.delete(name)) budget.release(stretch);
+      },
     };
     held.add(name);
     budget.hold(stretch);

@@ -270,7 +270,7 @@ export class Tail {
     if (end === start) return [];
     const views = [first.view(start, end, leases)];
     let bytesLeft = maxBytes - (end - start);
-    for (let chunk = first; end === chunk.length && chunk.endOffset < endOffset && chunk.newer !== null; ) {
+    for (let chunk = first; end === chunk.length && chunk.endOffset < endOffset && chunk.newer !== null;) {
       chunk = chunk.newer;
       end = chunk.cut(0, { endOffset, bytesMax: bytesLeft, atLeastOne: false });
       if (end > 0) views.push(chunk.view(0, end, leases));

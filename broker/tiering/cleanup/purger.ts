@@ -85,7 +85,7 @@ export class Purger {
     const prefix = keys.generationPrefix(purge.topicId, purge.generation);
     let wasEmpty = true;
     purge.isKept = false;
-    for (let after: string | undefined; ; ) {
+    for (let after: string | undefined; ;) {
       const { objects, isTruncated } = await store.list(prefix, { after });
       const data = objects.filter(({ key }) => keys.parse(key)?.kind !== "claim");
       // Without its successor's claim, a deposed leader would confirm a manifest, and drop its local records.

@@ -127,7 +127,7 @@ export class SegmentTransfers {
   async *#batchesOf(object: { key: string; index: SegmentIndex }): AsyncGenerator<Uint8Array> {
     const { index } = object;
     const belowOffset = Number.POSITIVE_INFINITY;
-    for (let first = 0; first < index.endOffsets.length; ) {
+    for (let first = 0; first < index.endOffsets.length;) {
       const maxBytes = Math.min(RANGE_BYTES, this.#context.config().remoteFetchBytesPerSecondMax);
       const ranges: Promise<Uint8Array>[] = [];
       while (ranges.length < RANGES_AT_ONCE && first < index.endOffsets.length) {

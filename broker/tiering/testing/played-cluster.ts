@@ -104,7 +104,9 @@ export class PlayedCluster {
         config: this.#config,
       },
       {
-        onFailure: (error) => void (this.processes.get(id)?.broker === broker && this.failures.push(error)),
+        onFailure: (error) => {
+          if (this.processes.get(id)?.broker === broker) this.failures.push(error);
+        },
         onRegistrationRejected() {},
       },
     );

@@ -93,7 +93,7 @@ export class TieredScene extends PlayedCluster {
   async consume(id?: number): Promise<string[]> {
     const replica = this.replica(id);
     const values: string[] = [];
-    for (let from: Offset = replica.log.logStart, waits = 0; from < replica.highWatermark; ) {
+    for (let from: Offset = replica.log.logStart, waits = 0; from < replica.highWatermark;) {
       const result = await replica.read(from, { upTo: "highWatermark", maxBytes: 1e6, ofFollower: true });
       if (result.kind === "refused") return [...values, `error ${result.errorCode}`];
       const text = Buffer.concat(result.chunks).toString("latin1");

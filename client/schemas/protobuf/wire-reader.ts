@@ -55,7 +55,7 @@ export class WireReader {
       if (occurrence.wireType !== LENGTH_DELIMITED && occurrence.wireType !== START_GROUP) {
         reject(`a message has the wire type ${occurrence.wireType}`);
       }
-      for (const reader = this.readerOf(occurrence); reader.at < reader.end; ) {
+      for (const reader = this.readerOf(occurrence); reader.at < reader.end;) {
         const tag = this.#tag(reader);
         const span = this.#span(reader, tag, depth);
         const spans = fields.get(tag >>> 3);

@@ -92,7 +92,7 @@ export async function readWithReferences(
   signal: AbortSignal | undefined,
 ): Promise<Snapshot> {
   const snapshot = new Map<string, readonly StoredVersion[]>();
-  for (let unread = subjects; unread.length > 0; ) {
+  for (let unread = subjects; unread.length > 0;) {
     const read = await readSnapshot(registry, unread, signal);
     for (const [subject, versions] of read) snapshot.set(subject, versions);
     const referenced = [...read.values()]

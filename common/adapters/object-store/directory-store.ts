@@ -158,7 +158,7 @@ export class DirectoryStore implements ObjectStore {
     for await (const chunk of body.chunks()) {
       call.signal.throwIfAborted();
       md5.update(chunk);
-      for (let at = 0; at < chunk.length; ) at += (await this.#io(() => file.write(chunk, at))).bytesWritten;
+      for (let at = 0; at < chunk.length;) at += (await this.#io(() => file.write(chunk, at))).bytesWritten;
       releaseBlock(chunk);
       call.onProgress();
     }

@@ -17,7 +17,7 @@ const INDEFINITE_LENGTH = 0x80;
  */
 function elementsIn(bytes: Uint8Array): Element[] {
   const found: Element[] = [];
-  for (let at = 0; at + 1 < bytes.length; ) {
+  for (let at = 0; at + 1 < bytes.length;) {
     const [tag = 0, first = 0] = bytes.subarray(at, at + 2);
     if (first === INDEFINITE_LENGTH || (tag & LONG_TAG) === LONG_TAG) throw new NotDerError();
     const lengthBytes = first < 0x80 ? 0 : first - 0x80;

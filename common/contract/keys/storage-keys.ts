@@ -37,7 +37,7 @@ export const storageKeys: ConfigKeyDrafts = {
     type: "boolean",
     defaultValue: "true",
     doc:
-      "Whether the broker uses Linux system calls that Node lacks, which needs Node 26. From Linux 6.5, it reads " +
+      "Whether the broker uses Linux system calls that Node lacks. From Linux 6.5, it reads " +
       "from the page cache without its thread pool, and sends cached records to plaintext consumers with sendfile. " +
       "From Linux 5.17, it syncs many files with one syncfs at shutdown. On ext4, it reserves space for busy " +
       "segments. If false, all segment reads verify CRCs, and a broker with many partitions stops more slowly.",

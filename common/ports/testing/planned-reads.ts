@@ -14,7 +14,7 @@ export class PlannedReads {
 
   /** May overwrite `bytes`. */
   deliver(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const chunk = at === 0 && bytes.length <= this.#bytesMax ? bytes : bytes.subarray(at, at + this.#bytesMax);
       at += chunk.length;
       if (this.#target === null) lend(chunk, this.#stream.onData);

@@ -18,8 +18,7 @@ import {
 } from "./record-batch-validation.ts";
 
 export type Recompressed =
-  | { readonly kind: "batch"; readonly bytes: Uint8Array }
-  | { readonly kind: "fault"; readonly fault: BatchFault };
+  { readonly kind: "batch"; readonly bytes: Uint8Array } | { readonly kind: "fault"; readonly fault: BatchFault };
 
 interface RecompressionTarget {
   readonly compression: Compression;

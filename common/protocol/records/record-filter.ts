@@ -104,9 +104,7 @@ export interface FilterRules {
 }
 
 export type FilteredBatch =
-  | { readonly kind: "same" }
-  | { readonly kind: "rewritten"; readonly bytes: Uint8Array }
-  | { readonly kind: "empty" };
+  { readonly kind: "same" } | { readonly kind: "rewritten"; readonly bytes: Uint8Array } | { readonly kind: "empty" };
 
 /**
  * What is left of the batch at `at`, whose CRC has to be right.

@@ -1,5 +1,4 @@
 import { LinearPattern } from "../../base/linear-pattern.ts";
-import { getOrCreate } from "../../base/maps.ts";
 import { reject } from "../limits.ts";
 import { ANY_TYPE } from "./keywords.ts";
 import { type OpaqueKeyword, Subschema } from "./subschema.ts";
@@ -30,16 +29,19 @@ export class Analysis {
   }
 
   keyOf(schemas: Parts): string {
-    return schemas.map((schema) => getOrCreate(this.#ids, schema, () => this.#ids.size)).join();
+    return schemas.map((schema) => this.#ids.getOrInsertComputed(schema, () => this.#ids.size)).join();
   }
 
   /** Replaces `allOf` and `$ref` by their members. */
   partsOf(schemas: Parts): Parts {
     const parts = schemas.flatMap((schema) =>
-      getOrCreate(this.#parts, schema, () =>
+      this.#parts.getOrInsertComputed(schema, () =>
         this.withMembers(schema)
           .filter((member) => member.size > 0)
-          .flatMap((member) => [member, ...getOrCreate(this.#remainders, member, () => this.#unevaluated(member))]),
+          .flatMap((member) => [
+            member,
+            ...this.#remainders.getOrInsertComputed(member, () => this.#unevaluated(member)),
+          ]),
       ),
     );
     this.charge(1 + parts.length);
@@ -58,7 +60,7 @@ export class Analysis {
 
   /** The constant properties that tell the branches of a union apart, or else the path. Only a hint for searching. */
   tagOf(part: Subschema): string {
-    return getOrCreate(this.#tags, part, () => {
+    return this.#tags.getOrInsertComputed(part, () => {
       const constants = [...part.properties].filter(([, { values }]) => values?.size === 1);
       return constants.map(([name, { values }]) => [name, ...values!.keys()]).join() || part.path;
     });
@@ -66,7 +68,7 @@ export class Analysis {
 
   /** Null if that is unknown, because RE2 does not support the pattern. Users' patterns never run in `RegExp`. */
   matches({ pattern, name }: { pattern: string; name: string }): boolean | null {
-    const compiled = getOrCreate(this.#patterns, pattern, () => {
+    const compiled = this.#patterns.getOrInsertComputed(pattern, () => {
       this.charge(STEPS_TO_COMPILE_PATTERN + pattern.length);
       return LinearPattern.from(pattern);
     });

@@ -1,4 +1,3 @@
-import { getOrCreate } from "../../base/maps.ts";
 import { isJsonArray, isJsonObject, type JsonObject, type JsonValue } from "../json-text.ts";
 import { checkedName, reject } from "../limits.ts";
 import { checkKeywords, type Draft, draftOf, isSchema } from "./keywords.ts";
@@ -77,9 +76,10 @@ export class Documents {
     const location = { json, path, resource };
     this.#locations.set(json, location);
     for (const anchor of [fragment, json.get("$anchor"), json.get("$dynamicAnchor")])
-      if (typeof anchor === "string") getOrCreate(resource.anchors, anchor, () => location);
+      if (typeof anchor === "string") resource.anchors.getOrInsertComputed(anchor, () => location);
     const dynamicAnchor = json.get("$recursiveAnchor") === true ? "" : json.get("$dynamicAnchor");
-    if (typeof dynamicAnchor === "string") getOrCreate(this.#dynamicAnchors, dynamicAnchor, () => []).push(location);
+    if (typeof dynamicAnchor === "string")
+      this.#dynamicAnchors.getOrInsertComputed(dynamicAnchor, () => []).push(location);
     for (const [step, child] of checkKeywords(json, resource.draft, path))
       this.locate(child, `${path}/${step}`, resource);
     return location;
@@ -105,7 +105,7 @@ export class Documents {
 
   /** Generated schemas often repeat an `$id`. The first one applies. */
   #register(uri: string, resource: Resource): void {
-    for (const resources of [resource.siblings, this.#byUri]) getOrCreate(resources, uri, () => resource);
+    for (const resources of [resource.siblings, this.#byUri]) resources.getOrInsertComputed(uri, () => resource);
   }
 
   /** Serializers name a reference by the text of its `$ref`, whatever the base URI is. */

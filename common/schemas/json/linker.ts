@@ -1,4 +1,3 @@
-import { getOrCreate } from "../../base/maps.ts";
 import {
   isJsonArray,
   isJsonObject,
@@ -23,7 +22,7 @@ export function link(documents: Documents, root: Location): Subschema {
   const linked = new Map<JsonValue | Location, { location: Location; schema: Subschema }>();
   const schemaAt = (location: Location): Subschema => {
     const key = isJsonObject(location.json) ? location.json : location;
-    return getOrCreate(linked, key, () => ({ location, schema: new Subschema(location.path) })).schema;
+    return linked.getOrInsertComputed(key, () => ({ location, schema: new Subschema(location.path) })).schema;
   };
   const rootSchema = schemaAt(root);
   // The iteration includes the entries that it adds, so a long chain of references needs no stack.

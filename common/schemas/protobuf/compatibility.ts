@@ -7,7 +7,6 @@ import {
   FieldDescriptorProto_Label as Label,
   FieldDescriptorProto_Type as Type,
 } from "@bufbuild/protobuf/wkt";
-import { getOrCreate } from "../../base/maps.ts";
 import type { Incompatibility } from "../schema-language.ts";
 import { has, scalarName } from "./descriptors.ts";
 import type { ProtobufSchema, ProtobufType } from "./model.ts";
@@ -270,6 +269,7 @@ function fieldsOf(owner: Message, { types }: ProtobufSchema): Map<number, Field>
 
 function oneofsOf(fields: ReadonlyMap<number, Field>): Map<string, Field[]> {
   const oneofs = new Map<string, Field[]>();
-  for (const field of fields.values()) if (field.oneof !== null) getOrCreate(oneofs, field.oneof, () => []).push(field);
+  for (const field of fields.values())
+    if (field.oneof !== null) oneofs.getOrInsertComputed(field.oneof, () => []).push(field);
   return oneofs;
 }

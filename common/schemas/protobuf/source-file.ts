@@ -49,7 +49,7 @@ function decodeDescriptor(bytes: Buffer): FileDescriptorProto {
 function checkEncoding(type: DescMessage, bytes: Uint8Array, counts: { depth: number; messages: number }): void {
   checkDepth(counts.depth++);
   if (++counts.messages > DESCRIPTORS_MAX) reject(`it has more than ${DESCRIPTORS_MAX} definitions`);
-  for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
+  for (const reader = new BinaryReader(bytes); reader.pos < reader.len;) {
     const [number, wireType] = reader.tag();
     const field = type.fields.find((each) => each.number === number);
     const isPacked = field?.fieldKind === "list" && wireType === WireType.LengthDelimited;
@@ -66,7 +66,7 @@ function checkEncoding(type: DescMessage, bytes: Uint8Array, counts: { depth: nu
 
 /** The library reads unknown values into a list, but cannot copy them. */
 function checkEnumValues(type: DescEnum, bytes: Uint8Array): void {
-  for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
+  for (const reader = new BinaryReader(bytes); reader.pos < reader.len;) {
     if (type.value[reader.int32()] === undefined) throw new RangeError(`${type.name} has an unknown value`);
   }
 }

@@ -157,7 +157,7 @@ export class Tokens {
       this.#rereadLength += this.offset - offset;
       if (this.#rereadLength > REREADS_MAX * this.#text.length) throw error;
       this.#readFrom(offset);
-      for (let depth = 0; depth > 0 || ends?.includes(this.next) !== true; ) {
+      for (let depth = 0; depth > 0 || ends?.includes(this.next) !== true;) {
         const token = this.take();
         if (token === "{" || token === "[") depth++;
         else if (token === "}" || token === "]") depth--;

@@ -80,7 +80,7 @@ describe.each([true, false])("with isBackward %s", (isBackward) => {
 
   test("pages that continue each other list every record once, and count it once", async () => {
     const steps: Step[] = [];
-    for (let range = whole(log); range.from < range.to; ) {
+    for (let range = whole(log); range.from < range.to;) {
       const page = await read(log, range, { isBackward, limit: 97 });
       steps.push(...page.steps);
       range = page.remaining;
@@ -126,7 +126,7 @@ describe.each([true, false])("with isBackward %s", (isBackward) => {
     ]);
     const pieces = [{ partition: 0, batches, aborted: [{ producerId: 7, firstOffset: 0 }] }];
     const steps: Step[] = [];
-    for (let range = { partition: 0, from: 0, to: 7 }; range.from < range.to; ) {
+    for (let range = { partition: 0, from: 0, to: 7 }; range.from < range.to;) {
       const { scanned } = await runner.run(scanJob([{ ...range, pieces, matchesMax: 10 }], { isBackward }));
       steps.push(...scanned[0]!.steps);
       range = { ...range, [isBackward ? "to" : "from"]: steps.at(-1)!.reached };

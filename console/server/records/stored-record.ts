@@ -24,7 +24,7 @@ export async function fetchRecord({ topic, partition, offset }: RecordAddress, c
   const fetch = async (isCommittedOnly: boolean): Promise<PartitionResponse> => {
     const untilMs = performance.now() + RETRY_BUDGET_MS;
     const from = [{ partition, offset, maxBytes: FIRST_BATCH_ONLY }];
-    for (let awaitsDownload = false; ; ) {
+    for (let awaitsDownload = false; ;) {
       const [fetched] = await source.fetch(from, { isCommittedOnly, awaitsDownload });
       if (fetched?.kind === "response") {
         if (fetched.response.batches.length > 0 || offset >= fetched.response.visibleEnd) return fetched.response;

@@ -159,7 +159,7 @@ export class TopicSource {
   ): Promise<Map<number, number[] | string>> {
     const found = new Map<number, number[] | string>();
     const untilMs = performance.now() + budgetMs;
-    for (let missing = partitions; ; ) {
+    for (let missing = partitions; ;) {
       const byLeader = Map.groupBy(missing, (partition) => this.leaderOf(partition));
       const lookups = [...byLeader].map(async ([leader, own]) => {
         const offsets = leader === null ? NO_LEADER : await this.#offsetsOn(leader, own, timestamps);

@@ -23,7 +23,7 @@ export class WindowScanner {
   /** Calls `onSlice` after each time slice, with the steps by partition. The windows' responses become unusable. */
   scan(windows: ScanJob["windows"], onSlice: (steps: Map<number, readonly Step[]>) => Promise<void> | void) {
     return this.#turn.pass(async () => {
-      for (let left = windows; left.length > 0; ) {
+      for (let left = windows; left.length > 0;) {
         const result = await runJob(this.#context, { kind: "scan", ...this.#settings, windows: left });
         await onSlice(new Map(result.scanned.map(({ steps }, at) => [left[at]!.partition, steps])));
         left = result.left;

@@ -57,7 +57,9 @@ test("the main thread requests the schemas of an external registry, because a wo
   const workers = new WorkerPool(registry.settings);
   const value = withSchemaId(registry.add({ schema: '"int"' }), [2]);
   let mainThreadRequests = 0;
-  const count = () => void mainThreadRequests++;
+  const count = () => {
+    mainThreadRequests++;
+  };
   subscribe("http.client.request.start", count);
   while (registry.requests.length === 0) await scan({}, null, { workers, value });
   unsubscribe("http.client.request.start", count);

@@ -1,6 +1,5 @@
 /* Waits that are too short to be evidence, but show which end of a slow link is faulty. */
 import type { BrokerId } from "#base/ids.ts";
-import { getOrCreate } from "#base/maps.ts";
 import type { WaitReport } from "#contract/wait-report.ts";
 import { involves, type SlowWait } from "./slow-waits.ts";
 
@@ -21,7 +20,7 @@ export function soleWaitersOf(brokers: readonly Waiter[], sinceMs: number): Map<
   const waiters = new Map<BrokerId, Waiter[]>();
   for (const waiter of brokers) {
     const awaited = usuallyAwaited(waiter.reports.filter(({ atMs }) => atMs > sinceMs));
-    if (awaited.length === 1) getOrCreate(waiters, awaited[0]!, () => []).push(waiter);
+    if (awaited.length === 1) waiters.getOrInsertComputed(awaited[0]!, () => []).push(waiter);
   }
   return waiters;
 }

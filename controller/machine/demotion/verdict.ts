@@ -1,6 +1,5 @@
 /* Decides from the brokers' waits which broker is degraded (docs/concepts/demotion.md). */
 import type { BrokerId } from "#base/ids.ts";
-import { getOrCreate } from "#base/maps.ts";
 import { HEARTBEAT_INTERVAL_MS } from "#contract/control.ts";
 import type { DemotionObstacle, Evidence } from "#contract/demotion.ts";
 import { OUTLIER_FACTOR, type WaitReport } from "#contract/wait-report.ts";
@@ -126,8 +125,8 @@ function suspectsOf(observed: Observations): Verdict["suspects"] {
 function byBroker(waits: readonly SlowWait[]): Map<BrokerId, SlowWait[]> {
   const groups = new Map<BrokerId, SlowWait[]>();
   for (const wait of waits) {
-    getOrCreate(groups, wait.reporter, () => []).push(wait);
-    if (wait.awaited !== wait.reporter) getOrCreate(groups, wait.awaited, () => []).push(wait);
+    groups.getOrInsertComputed(wait.reporter, () => []).push(wait);
+    if (wait.awaited !== wait.reporter) groups.getOrInsertComputed(wait.awaited, () => []).push(wait);
   }
   return groups;
 }

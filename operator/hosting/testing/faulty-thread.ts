@@ -10,7 +10,7 @@ import { storesWith } from "./host.ts";
 
 const faults: Readonly<Record<string, () => void>> = {
   outOfMemory() {
-    for (const kept: number[][] = []; ; ) kept.push(new Array<number>(100_000).fill(0));
+    for (const kept: number[][] = []; ;) kept.push(new Array<number>(100_000).fill(0));
   },
   standstill: () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0),
   bug() {

@@ -38,8 +38,7 @@ export interface TopicObserved {
 type TopicAsk = "create" | "own" | "bind" | "delete";
 
 export type TopicRequest =
-  | { readonly kind: "ask"; readonly key: TopicAsk; readonly request: AdminRequest }
-  | TopicUpdate;
+  { readonly kind: "ask"; readonly key: TopicAsk; readonly request: AdminRequest } | TopicUpdate;
 
 /** Why a Topic cannot be reconciled. */
 export type BlockerReason =

@@ -27,8 +27,7 @@ export interface SecretError {
 }
 
 export type Result<Value> =
-  | { readonly kind: "found"; readonly value: Value }
-  | ({ readonly kind: "error" } & SecretError);
+  { readonly kind: "found"; readonly value: Value } | ({ readonly kind: "error" } & SecretError);
 
 const success = <Value>(value: Value): Result<Value> => ({ kind: "found", value });
 const error = (reason: string, message: string, { isRetried }: { isRetried: boolean }): Result<never> => ({

@@ -1,6 +1,5 @@
 import type { BigIntStats } from "node:fs";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
-import { getOrCreate } from "#base/maps.ts";
 
 /** A line of a machine's journal. The two events of one write or fsync have the same `call`. */
 export type DiskEvent = { readonly fileId: string } & (
@@ -95,7 +94,7 @@ export function unsyncedChangesIn(journal: string): Map<string, UnsyncedChanges>
     if (line === PROCESS_START) for (const file of files.values()) file.completeWrites();
     if (!line.endsWith("}")) continue;
     const event = JSON.parse(line) as DiskEvent;
-    getOrCreate(files, event.fileId, () => new UnsyncedChanges()).apply(event);
+    files.getOrInsertComputed(event.fileId, () => new UnsyncedChanges()).apply(event);
   }
   return files;
 }

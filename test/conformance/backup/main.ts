@@ -56,7 +56,7 @@ async function untilExact({ cluster, application }: Life): Promise<number> {
 /** Writes input until the disaster, and returns the number of acknowledged records. */
 async function writeUntilDisaster({ cluster, application }: Life): Promise<number> {
   let count = 0;
-  for (const untilMs = Date.now() + RUN_MS * (1 + Math.random()); Date.now() < untilMs; ) {
+  for (const untilMs = Date.now() + RUN_MS * (1 + Math.random()); Date.now() < untilMs;) {
     const values = Array.from({ length: 30 }, () => WORDS[count++ % WORDS.length]!);
     await cluster.write(INPUT, { values, partitions: PARTITIONS });
   }

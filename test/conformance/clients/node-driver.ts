@@ -39,13 +39,15 @@ type Verb = (task: Task) => Promise<void>;
 export const say = (line: object): void => void process.stdout.write(`${JSON.stringify(line)}\n`);
 
 /** Resolves when the harness says that the verb is to end. */
-export const isToEnd = async (): Promise<void> => void (await text(process.stdin));
+export const isToEnd = async (): Promise<void> => {
+  await text(process.stdin);
+};
 
 /** Sends `0`, `1`, `2`, … one after the other until it is to end. */
 export async function streamed(send: (value: string) => Promise<unknown>): Promise<void> {
   let isOn = true;
   void isToEnd().then(() => (isOn = false));
-  for (let acked = 0; isOn; ) {
+  for (let acked = 0; isOn;) {
     await send(`${acked}`);
     say({ acked: ++acked });
   }

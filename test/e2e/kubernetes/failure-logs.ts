@@ -32,10 +32,13 @@ export async function saveFailureLogs(kube: Kube, { id, error, started }: Failur
     save("objects.txt", get("nodes,pods,services,persistentvolumeclaims", "--output=wide")),
     save("resources.yaml", get(`clusters.${GROUP},topics.${GROUP},users.${GROUP}`, "--output=yaml")),
     save("events.txt", get("events", "--sort-by=.metadata.creationTimestamp")),
-    ...(await runningNodes()).flatMap((node) => [
+  ]);
+  const nodes = await runningNodes();
+  await Promise.all(
+    nodes.flatMap((node) => [
       save(`${node}-kubelet.log`, inNode(node, journal)),
       save(`${node}-containers.log`, inNode(node, containers)),
     ]),
-  ]);
+  );
   return directory;
 }

@@ -65,7 +65,9 @@ export class Nodes {
   /** Freezes every process of the node. Its kernel still accepts connections. @returns a function that resumes it. */
   async pause(node: string): Promise<() => Promise<void>> {
     await docker(["pause", node]);
-    return async () => void (await docker(["unpause", node]));
+    return async () => {
+      await docker(["unpause", node]);
+    };
   }
 
   /** A power failure. The partition comes first, because killed processes would reset their connections. */

@@ -85,7 +85,7 @@ export class LimitedBroker {
     const ended = exchanges.finally(() => (progress.isOver = true)).catch(() => {});
     try {
       // One more round trip after the response shows that the broker has survived.
-      for (let isLast = false; !isLast; ) {
+      for (let isLast = false; !isLast;) {
         isLast = progress.isOver;
         const [cpuMs, sentMs] = [this.#loopCpuMs(), nowMs()];
         await this.#other.request(API_VERSIONS);

@@ -7,12 +7,7 @@ import { isRetriableCode, kafkaErrors as codes } from "#base/error-codes.ts";
 export type Reaction = "done" | "again" | "elsewhere" | "abort" | "over";
 
 export type TransactionRequest =
-  | "InitProducerId"
-  | "AddPartitionsToTxn"
-  | "AddOffsetsToTxn"
-  | "TxnOffsetCommit"
-  | "EndTxn"
-  | "Produce";
+  "InitProducerId" | "AddPartitionsToTxn" | "AddOffsetsToTxn" | "TxnOffsetCommit" | "EndTxn" | "Produce";
 
 interface Rules {
   readonly again: readonly number[];

@@ -195,7 +195,10 @@ export class DamageFaults {
 
   #damageWal(slot: BrokerSlot, file: FileNode, fault: FileFault): void {
     const { oracle } = this.#cluster;
-    if (erasesLastCommits(slot.volume, file, fault)) return void oracle.facts.counters.undetectableFaults++;
+    if (erasesLastCommits(slot.volume, file, fault)) {
+      oracle.facts.counters.undetectableFaults++;
+      return;
+    }
     if (!this.#model.admitToWal(slot.id, entriesDestroyedBy(slot.volume, file, fault))) return;
     oracle.facts.counters.walFaults++;
     oracle.stateDamaged(slot.id);

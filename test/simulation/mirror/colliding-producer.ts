@@ -11,8 +11,7 @@ export interface Collision {
 }
 
 export type CollisionResult =
-  | { readonly baseOffset: number; readonly bytes: Uint8Array }
-  | { readonly problem: string };
+  { readonly baseOffset: number; readonly bytes: Uint8Array } | { readonly problem: string };
 
 export const keyOfCollision = (id: number, place: number): string => `local-${id}-${place}`;
 

@@ -96,7 +96,7 @@ export class DamagedRecords {
 
   /** Appends the known records of a range that the files lack. */
   fill(into: Records, from: number, to: number): void {
-    for (let offset = from; offset < to; ) {
+    for (let offset = from; offset < to;) {
       const { batch } = this.#records.get(offset) as DamagedRecord;
       const baseOffset = offset;
       for (; offset < to; offset++) {

@@ -190,7 +190,8 @@ function checkRemoved(
   const record = partition.ledger.find(place);
   if (record !== undefined && partition.wasDestroyed(record)) {
     record.skip ??= evidenceOf(facts, partition, { record, permit: null });
-    return void facts.counters.skippedRecords++;
+    facts.counters.skippedRecords++;
+    return;
   }
   if (partition.wasDeleted(place)) return;
   facts.fail(

@@ -40,7 +40,9 @@ export class SimulatedTiering {
         for (const key of keys) this.onChange(key);
         tiering.deleted(keys.filter(isOfTiering));
       },
-      failed: () => void facts.counters.failedStoreCalls++,
+      failed: () => {
+        facts.counters.failedStoreCalls++;
+      },
     };
     const brokerCount = cluster.brokers.length;
     const store = new SimulatedObjectStore(cluster.scheduler, random.split("store"), { brokerCount, listener });

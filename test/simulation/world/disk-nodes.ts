@@ -218,7 +218,7 @@ export class FileNode {
       return;
     }
     const end = change.position + change.length;
-    for (let at = change.position; at < end; ) {
+    for (let at = change.position; at < end;) {
       const next = Math.min(end, at - (at % SECTOR_BYTES) + SECTOR_BYTES);
       if (isKept()) this.#keepSector(at, next);
       at = next;

@@ -28,7 +28,9 @@ export const startTopics: StartSubject = async ({ directory, sampler }) => {
     const kafka = new KafkaClient(access, { clientId: name, requestTimeoutMs: 30_000, connectTimeoutMs: 30_000 });
     await runCycle({ number, name, admin, access, kafka }).finally(() => kafka.close());
   };
-  const runWaiting = async (): Promise<void> => void (await Promise.all(waiting.splice(0).map(run)));
+  const runWaiting = async (): Promise<void> => {
+    await Promise.all(waiting.splice(0).map(run));
+  };
   return {
     exceptions: EXCEPTIONS,
     cyclesPerRound: 10 * CONCURRENT_CYCLES,

@@ -122,7 +122,7 @@ export class RestoringCluster {
   /** What a `read_committed` consumer gets of the leader's local records, as "offset:value". */
   async consumed(): Promise<string[]> {
     const shown: string[] = [];
-    for (let from = this.leader.log.localStart; ; ) {
+    for (let from = this.leader.log.localStart; ;) {
       const read = await this.leader.read(from, { maxBytes: 100_000, upTo: "stable" });
       if (read.kind === "refused") return [`error ${read.errorCode}`];
       if (read.chunks.length === 0) return shown;

@@ -161,7 +161,7 @@ export class SharePartitionState {
     }
     const changes: StateBatch[] = [];
     for (const { firstOffset, lastOffset, acknowledgeTypes: types } of acknowledgements) {
-      for (let from = 0; from < types.length; ) {
+      for (let from = 0; from < types.length;) {
         const type = types[from]!;
         let to = from + 1;
         while (to < types.length && types[to] === type) to++;

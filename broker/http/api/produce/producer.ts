@@ -1,7 +1,6 @@
 import { type Clock, sleep } from "#base/clock.ts";
 import { isRetriableCode, kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
-import { getOrCreate } from "#base/maps.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { BrokerContext } from "../../../context/context.ts";
 import { leaderOf, unlessMoved } from "../../../peers/partition-leader.ts";
@@ -202,8 +201,8 @@ export class Producer {
     if (!this.#pools.has(topicId)) {
       for (const id of this.#pools.keys()) if (this.#broker.image.topic(id) === undefined) this.#pools.delete(id);
     }
-    const pools = getOrCreate(this.#pools, topicId, () => new Map<number, SessionPool>());
-    return getOrCreate(pools, partition, () => new SessionPool());
+    const pools = this.#pools.getOrInsertComputed(topicId, () => new Map<number, SessionPool>());
+    return pools.getOrInsertComputed(partition, () => new SessionPool());
   }
 }
 

@@ -348,8 +348,6 @@ export class Reader {
   #close(): void {
     if (this.#isOver) return;
     this.#stop();
-    // Node 22 loses the data of a response that ends while it is corked.
-    if (this.#isGathering) this.#response.uncork();
     this.#response.end();
   }
 

@@ -85,7 +85,7 @@ export class CompactedScene extends TieredScene {
   async read(options: { id?: number; from?: Offset; maxBytes?: number } = {}): Promise<string> {
     const replica = this.replica(options.id);
     const records: string[] = [];
-    for (let from = options.from ?? replica.log.logStart, waits = 0; from < replica.lastStableOffset; ) {
+    for (let from = options.from ?? replica.log.logStart, waits = 0; from < replica.lastStableOffset;) {
       const fetched = await this.fetch(from, options);
       if (fetched.errorCode !== 0) return [...records, `error=${fetched.errorCode}`].join(" ");
       records.push(...fetched.records);

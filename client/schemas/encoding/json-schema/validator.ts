@@ -1,4 +1,3 @@
-import { getOrCreate } from "#base/maps.ts";
 import { excerpt } from "#schemas/avro/model.ts";
 import type { Documents, Location } from "#schemas/json/documents.ts";
 import { asList, assertionsOf, isSchema } from "#schemas/json/keywords.ts";
@@ -63,7 +62,7 @@ export class Validator {
     const outcome = new Outcome(input);
     if (schema === false) outcome.fail("is not allowed");
     if (typeof schema === "boolean") return outcome;
-    const { keywords, assertions, references } = getOrCreate(this.#compiled, schema, () =>
+    const { keywords, assertions, references } = this.#compiled.getOrInsertComputed(schema, () =>
       this.#compile(schema, location),
     );
     const types = keywords.get("type");
@@ -111,7 +110,7 @@ export class Validator {
       const [name, { path }] = member;
       const schemas: JsonValue[] = declared.has(name) ? [declared.get(name)!] : [];
       for (const [pattern, schema] of patterns) {
-        if (getOrCreate(this.#patterns, pattern, () => compilePattern(pattern)).test(name)) schemas.push(schema);
+        if (this.#patterns.getOrInsertComputed(pattern, () => compilePattern(pattern)).test(name)) schemas.push(schema);
       }
       if (schemas.length > 0) outcome.declaredCount++;
       else if (additional !== undefined) schemas.push(additional);

@@ -36,8 +36,7 @@ const DAY_MS = 86_400_000;
 const ICONS = { good: CircleCheck, plain: Info, warning: TriangleAlert, bad: CircleAlert } as const;
 
 type OpenDialog =
-  | { readonly kind: "reset"; readonly skipped: GroupPartition | null }
-  | { readonly kind: "undo" | "delete" };
+  { readonly kind: "reset"; readonly skipped: GroupPartition | null } | { readonly kind: "undo" | "delete" };
 
 const whyNot = ({ id }: GroupDetail, operation: string, isAllowed: boolean): Problem | null =>
   whyBlocked({ operation, resource: "group", name: id }, isAllowed ? null : []);

@@ -55,7 +55,9 @@ function DraftInput({ label, type, value, placeholder, parse }: DraftInputProps)
     value: draft,
     onInput: (event: Event) => setDraft((event.currentTarget as HTMLInputElement).value),
     onBlur: apply,
-    onKeyDown: ({ key }: KeyboardEvent) => void (key === "Enter" && apply()),
+    onKeyDown: ({ key }: KeyboardEvent) => {
+      if (key === "Enter") apply();
+    },
   };
   if (type === "datetime-local") return <input {...shared} type="datetime-local" step={1} />;
   return <input {...shared} type="text" class="records-short" placeholder={placeholder} autocomplete="off" />;

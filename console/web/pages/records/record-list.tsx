@@ -132,7 +132,9 @@ export function RecordList({ feed, open }: { feed: RecordFeed; open: RecordPosit
   useLayoutEffect(() => feed.setPaused(isPaused), [feed, isPaused]);
   useLayoutEffect(() => () => feed.setPaused(false), [feed]);
   const wantsMore = isScrolled && end === rows.length && view.query.filter === null && feed.status === "limited";
-  useEffect(() => void (wantsMore && feed.continue()), [wantsMore, rows.length]);
+  useEffect(() => {
+    if (wantsMore) feed.continue();
+  }, [wantsMore, rows.length]);
   const resume = (): void => {
     scroller.current?.scrollTo({ top: 0 });
     scroller.current?.focus();

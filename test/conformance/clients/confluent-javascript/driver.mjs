@@ -54,7 +54,7 @@ async function stream(task) {
   const producer = await producerOf(task);
   let isOn = true;
   void isToEnd().then(() => (isOn = false));
-  for (let acked = 0; isOn; ) {
+  for (let acked = 0; isOn;) {
     await producer.send({ topic: task.topic, messages: [{ partition: 0, value: `${acked}` }] });
     say({ acked: ++acked });
   }

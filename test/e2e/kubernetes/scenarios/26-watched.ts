@@ -117,7 +117,9 @@ const frozen =
   (count: number) =>
   async ({ kube, cluster }: Context) => {
     const wakers: (() => Promise<void>)[] = [];
-    const wakeAll = async (): Promise<void> => void (await Promise.all(wakers.map((wake) => wake())));
+    const wakeAll = async (): Promise<void> => {
+      await Promise.all(wakers.map((wake) => wake()));
+    };
     try {
       for (const pod of (await kube.brokerPods(cluster)).slice(0, count)) wakers.push(await freezeContainer(pod));
     } catch (error) {

@@ -142,7 +142,9 @@ async function replaceServerAuthority(context: Context, { old, next }: { old: Fi
         await sleep(PACE_MS);
       }
     };
-    return serving(client, async () => void (await Promise.all([handshake(), act().finally(() => (isOver = true))])));
+    return serving(client, async () => {
+      await Promise.all([handshake(), act().finally(() => (isOver = true))]);
+    });
   };
   const hasBoth = async (): Promise<boolean> => {
     const { ca } = await application(context);

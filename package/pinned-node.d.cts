@@ -1,2 +1,0 @@
-export function isSupported(version: string): boolean;
-export function supportedNode(): string;
