@@ -1,7 +1,7 @@
-import { type IncomingMessage, request } from "node:http";
+import { type IncomingMessage, request, ServerResponse } from "node:http";
 import { connect, type Socket } from "node:net";
 import { json } from "node:stream/consumers";
-import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
+import { afterEach, beforeEach, describe, expect, jest, test } from "@jest/globals";
 import { type ApiListener, listenApi } from "#adapters/api-listener.ts";
 import { leaderEpoch, offset } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
@@ -233,6 +233,20 @@ describe("a reader", () => {
     const client = world.open("/topics/orders/records?from=1&partition=0");
     await world.until(() => client.text.includes("error_code"));
     expect(client.text).toContain('{"error":{"error_code":50002,"message":"cannot decompress or parse a batch: ');
+  });
+
+  test("uncorks its response before the end, because Node 26.0 would lose the last records", async () => {
+    const { end } = ServerResponse.prototype;
+    let corks: number | null = null;
+    const spy = jest.spyOn(ServerResponse.prototype, "end").mockImplementation(function (this: ServerResponse) {
+      corks = this.writableCorked;
+      return Reflect.apply(end, this, []);
+    });
+    world.append("1");
+    world.open("/topics/orders/records");
+    await world.until(() => corks !== null);
+    spy.mockRestore();
+    expect(corks).toBe(0);
   });
 
   test("sees committed records only", async () => {

@@ -348,6 +348,8 @@ export class Reader {
   #close(): void {
     if (this.#isOver) return;
     this.#stop();
+    // Node 26.0 loses the data of a response that ends while it is corked.
+    if (this.#isGathering) this.#response.uncork();
     this.#response.end();
   }
 
