@@ -11,7 +11,7 @@ const DIRECTORY = path.join(root, ".cache", "bench");
 /** Compiles a C file of bench/ into the benchmarks' directory, and resolves to the path of the result. */
 export async function compiled(source: string, flags: readonly string[]): Promise<string> {
   const output = path.join(DIRECTORY, path.basename(source, ".c"));
-  const built = await run("gcc", ["-O3", ...flags, "-o", output, source]);
+  const built = await run("gcc", ["-std=gnu23", "-O3", ...flags, "-o", output, source]);
   if (built.status !== 0) throw new Error(`${source} needs gcc: ${built.output}`);
   return output;
 }

@@ -31,7 +31,7 @@ async function build(client: ClientName, output: string): Promise<void> {
     await runTool("micromamba", ["create", "--yes", "--quiet", "--prefix", prefix, ...source]);
   }
   const library = [`-I${prefix}/include`, `-L${prefix}/lib`, `-Wl,-rpath,${prefix}/lib`, "-lrdkafka"];
-  await runTool("gcc", ["-O2", "-pthread", "-o", output, sourcePath(SOURCES[client]), ...library]);
+  await runTool("gcc", ["-std=gnu23", "-O2", "-pthread", "-o", output, sourcePath(SOURCES[client]), ...library]);
 }
 
 /** The path of the program. franz-go needs Go; librdkafka needs gcc and micromamba. */

@@ -94,7 +94,7 @@ static void *consume(void *argument) {
   return NULL;
 }
 
-static void on_failed_delivery(rd_kafka_t *producer, const rd_kafka_message_t *message, void *opaque) {
+static void on_failed_delivery(rd_kafka_t *, const rd_kafka_message_t *message, void *) {
   FAIL("a record was not delivered: %s\n", rd_kafka_err2str(message->err));
 }
 

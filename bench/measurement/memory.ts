@@ -30,7 +30,7 @@ export async function holdMemory(folder: string): Promise<Held> {
   mkdirSync(folder, { recursive: true });
   const program = path.join(folder, "hold-memory");
   try {
-    await execute("gcc", ["-O2", "-o", program, source]);
+    await execute("gcc", ["-std=gnu23", "-O2", "-o", program, source]);
   } catch {
     return notHeld("needs Linux and gcc");
   }

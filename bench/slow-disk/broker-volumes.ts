@@ -63,7 +63,7 @@ export class BrokerVolumes implements AsyncDisposable {
     mkdirSync(this.#directory, { recursive: true });
     // The library of an earlier round was removed with its volumes.
     delete process.env["LD_PRELOAD"];
-    execFileSync("gcc", ["-O2", "-shared", "-fPIC", `-DDELAY_MS=${fsyncDelay}`, "-o", library, source]);
+    execFileSync("gcc", ["-std=gnu23", "-O2", "-shared", "-fPIC", `-DDELAY_MS=${fsyncDelay}`, "-o", library, source]);
     process.env["LD_PRELOAD"] = library;
   }
 

@@ -14,7 +14,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#define STEP_MS 50
+constexpr int32_t STEP_MS = 50;
 
 static volatile struct { int32_t write_ms, sync_ms, delayed_calls; } *control;
 static const char *directory;
@@ -27,7 +27,7 @@ __attribute__((constructor)) static void map_control(void) {
   close(fd);
 }
 
-static int is_on_disk(int fd) {
+static bool is_on_disk(int fd) {
   char name[32], target[PATH_MAX];
   snprintf(name, sizeof name, "/proc/self/fd/%d", fd);
   ssize_t length = readlink(name, target, sizeof target), prefix = strlen(directory);
@@ -45,7 +45,7 @@ static void delay(int fd, volatile int32_t *delay_ms) {
     static typeof(function) *next;                 \
     if (!next) next = dlsym(RTLD_NEXT, #function); \
     if (control) delay(fd, &control->field);       \
-    return next(fd, ##__VA_ARGS__);                \
+    return next(fd __VA_OPT__(,) __VA_ARGS__);     \
   }
 
 ssize_t write(int fd, const void *data, size_t size) DELAYED(write_ms, write, data, size)

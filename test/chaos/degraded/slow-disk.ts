@@ -15,7 +15,8 @@ const DELAYED_CALLS_OFFSET = 8;
 const controlFileOf = (directory: string): string => `/run/${path.basename(directory)}.delays`;
 
 export function compileSlowDisk(): void {
-  execFileSync("gcc", ["-shared", "-fPIC", "-o", LIBRARY, path.join(import.meta.dirname, "slow-disk.c"), "-ldl"]);
+  const source = path.join(import.meta.dirname, "slow-disk.c");
+  execFileSync("gcc", ["-std=gnu23", "-shared", "-fPIC", "-o", LIBRARY, source, "-ldl"]);
 }
 
 /** Returns the environment variables for the process that uses the disk. */
