@@ -16,7 +16,7 @@ export interface Rendered {
   readonly [field: string]: any;
 }
 
-const HELM_MODULE = "helm.sh/helm/v3/cmd/helm@v3.22.0";
+const HELM_MODULE = "helm.sh/helm/v3/cmd/helm@v3.22.2";
 /** A helm built by Go believes in a Kubernetes of its own: the chart is rendered for this one. */
 const KUBERNETES_VERSION = "1.34.0";
 

@@ -6,7 +6,7 @@ import { run } from "./shell.ts";
 export const goFolder = path.join(import.meta.dirname, "go");
 /** That of go/kube/go.mod. */
 const KUBERNETES_VERSION = "1.34.4";
-const HELM_MODULE = "helm.sh/helm/v3/cmd/helm@v3.22.0";
+const HELM_MODULE = "helm.sh/helm/v3/cmd/helm@v3.22.2";
 const KIND_MODULE = `sigs.k8s.io/kind@v${KIND_VERSION}`;
 const BUILD_LIMIT_MS = 40 * 60_000;
 const COMPONENTS = ["kube-apiserver", "kubectl"] as const;
