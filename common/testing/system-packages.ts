@@ -24,9 +24,7 @@ const PROGRAMS = {
   gcc: { names: ["gcc"], packages: ["gcc", "libc6-dev"] },
   ip: { names: ["ip"], packages: ["iproute2"] },
   iptables: { names: ["iptables"], packages: ["iptables"] },
-  java: { names: ["javac"], packages: ["default-jdk-headless"] },
   kcat: { names: ["kcat"], packages: ["kcat"] },
-  maven: { names: ["mvn"], packages: ["maven"] },
   nft: { names: ["nft"], packages: ["nftables"] },
   postgresql: { names: ["pg_createcluster", "initdb"], packages: ["postgresql"] },
   qemu: { names: ["qemu-aarch64-static"], packages: ["qemu-user-static"] },
@@ -34,7 +32,40 @@ const PROGRAMS = {
   zstd: { names: ["/usr/include/zstd.h"], packages: ["libzstd-dev"] },
 } as const satisfies Record<string, SystemProgram>;
 
-export type ProgramName = keyof typeof PROGRAMS;
+interface Toolchain {
+  readonly title: string;
+  /** The oldest version that is accepted. */
+  readonly version: string;
+  /** The program that prints the version, and a pattern that captures it. */
+  readonly program: string;
+  readonly pattern: RegExp;
+  readonly download: string;
+}
+
+/** Debian 12's packages of these are too old, so the tests never install them. */
+const TOOLCHAINS = {
+  // A JRE has no javac.
+  java: {
+    title: "Java",
+    version: "25",
+    program: "javac",
+    pattern: /^javac ([\d.]+)/m,
+    download: "a JDK, for example from https://adoptium.net",
+  },
+  maven: {
+    title: "Maven",
+    version: "3.10",
+    program: "mvn",
+    pattern: /Apache Maven ([\d.]+)/,
+    download: "it from https://maven.apache.org",
+  },
+} as const satisfies Record<string, Toolchain>;
+
+type PackagedName = keyof typeof PROGRAMS;
+type ToolchainName = keyof typeof TOOLCHAINS;
+export type ProgramName = PackagedName | ToolchainName;
+
+const isToolchain = (name: ProgramName): name is ToolchainName => Object.hasOwn(TOOLCHAINS, name);
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -46,7 +77,18 @@ export function isOnPath(name: string, env: Environment = process.env): boolean 
   return directories.some((directory) => existsSync(path.resolve(directory, name)));
 }
 
-function missingPackages(programs: readonly ProgramName[], env: Environment): string[] {
+/** One line that says what to install; null if the PATH has the required version or a newer one. */
+export function toolchainProblem(name: ToolchainName, env: Environment = process.env): string | null {
+  const { title, version, program, pattern, download } = TOOLCHAINS[name];
+  // Java 8 knows only this form of the option, and prints to stderr.
+  const { stdout, stderr } = spawnSync(program, ["-version"], { env, encoding: "utf8" });
+  const found = pattern.exec(`${stdout}\n${stderr}`)?.[1];
+  if (found !== undefined && found.localeCompare(version, "en", { numeric: true }) >= 0) return null;
+  const actual = found === undefined ? `no working ${program}` : `${program} ${found}`;
+  return `${title} ${version} or newer is needed, but the PATH has ${actual}; install ${download}`;
+}
+
+function missingPackages(programs: readonly PackagedName[], env: Environment): string[] {
   const isPresent = ({ names, variable }: SystemProgram): boolean =>
     (variable !== undefined && Boolean(env[variable])) || names.some((name) => isOnPath(name, env));
   return [...new Set(programs)].flatMap((name) => (isPresent(PROGRAMS[name]) ? [] : PROGRAMS[name].packages));
@@ -61,9 +103,15 @@ function aptGet(args: readonly string[], env: Environment): boolean {
 /**
  * Installs the programs that are missing, if `CI=true` or `INSTALL_PACKAGES=1` is set.
  * @throws Error that names the packages, if a program is missing and was not installed.
+ * @throws Error that names the required version, if Java or Maven is missing or too old.
  */
 export function requirePrograms(programs: readonly ProgramName[], env: Environment = process.env): void {
-  const packages = missingPackages(programs, env);
+  for (const name of new Set(programs.filter(isToolchain))) {
+    const problem = toolchainProblem(name, env);
+    if (problem !== null) throw new Error(problem);
+  }
+  const packaged = programs.filter((name) => !isToolchain(name));
+  const packages = missingPackages(packaged, env);
   if (packages.length === 0) return;
   const missing = `these Debian packages, or their equivalents, are missing: ${packages.join(" ")}`;
   if (env["CI"] !== "true" && env["INSTALL_PACKAGES"] !== "1") {

@@ -28,11 +28,7 @@ export function run(program: string, args: readonly string[], options: { cwd?: s
 }
 
 /** The jars of Apache Kafka and its tools, about 60 MB. Without Java or Maven, the result says so. */
-export async function kafkaJars(): Promise<Jars> {
-  const java = await run("java", ["-version"]);
-  if (java.status !== 0) return { ok: false, reason: "no Java on this machine" };
-  return await mavenJars(KAFKA);
-}
+export const kafkaJars = (): Promise<Jars> => mavenJars(KAFKA);
 
 /** The directory of the jars, for a benchmark that cannot run without them. */
 export async function requiredJars(): Promise<string> {
