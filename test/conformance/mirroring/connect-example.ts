@@ -4,11 +4,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseAllDocuments } from "yaml";
 import type { KafkaSettings } from "#testing/kafka.ts";
-import { mavenJars } from "#testing/maven.ts";
-import { installFromConda } from "../../harness/kubernetes/from-conda.ts";
 import { CLUSTER } from "../../harness/clients/access.ts";
-import { sourceOf } from "../../harness/clients/install.ts";
-import { SMALL_JVM } from "../../harness/clients/installers.ts";
+import { ofMaven } from "../../harness/clients/installers.ts";
 import { type Command, run } from "../../harness/program.ts";
 import { root } from "../../harness/root.ts";
 import { print } from "./mirror-process.ts";
@@ -47,14 +44,10 @@ export function exampleConnector(): KafkaSettings {
   return { ...spec.config, "connector.class": String(spec["class"]) };
 }
 
-/** Strimzi's classes need Java 21, which Debian 12 lacks. */
 async function strimziParser(): Promise<Command> {
-  const jdk = path.join(root, ".cache", "openjdk-21");
-  assert.ok(await installFromConda(jdk, print, ["openjdk=21"]), "this test needs micromamba, to install Java 21");
-  const jars = await mavenJars(sourceOf("strimzi"));
-  if (!jars.ok) throw new Error(`this test needs Maven: ${jars.reason}`);
-  const program = path.join(sourceOf("strimzi"), "ParseResources.java");
-  return { file: path.join(jdk, "lib/jvm/bin/java"), args: [...SMALL_JVM, "-cp", `${jars.folder}/*`, program] };
+  const installed = await ofMaven("strimzi", ["ParseResources"]);
+  if (!installed.ok) throw new Error(`this test needs Java and Maven: ${installed.reason}`);
+  return installed.command;
 }
 
 /** Strimzi's operator is not available to the tests, but its model classes are. */
