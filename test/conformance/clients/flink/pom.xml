@@ -6,13 +6,14 @@
   <artifactId>conformance-flink</artifactId>
   <version>1</version>
   <properties>
-    <flink.version>2.2.1</flink.version>
+    <!-- flink-clients 2.4.0 needs flink-datastream 2.4.0, which Maven cannot resolve. -->
+    <flink.version>2.3.1</flink.version>
   </properties>
   <dependencies>
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-slf4j-impl</artifactId>
-      <version>2.25.1</version>
+      <version>2.26.1</version>
     </dependency>
     <dependency>
       <groupId>org.apache.flink</groupId>
@@ -22,7 +23,8 @@
     <dependency>
       <groupId>org.apache.flink</groupId>
       <artifactId>flink-connector-base</artifactId>
-      <version>${flink.version}</version>
+      <!-- Maven resolves no later release of this module. -->
+      <version>2.3.0</version>
     </dependency>
     <dependency>
       <groupId>org.apache.flink</groupId>

@@ -6,13 +6,13 @@
   <artifactId>conformance-spring</artifactId>
   <version>1</version>
   <properties>
-    <spring.version>4.2.0</spring.version>
+    <spring.version>4.2.1</spring.version>
   </properties>
   <dependencies>
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-slf4j-impl</artifactId>
-      <version>2.25.1</version>
+      <version>2.26.1</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.kafka</groupId>
