@@ -1,6 +1,7 @@
 import path from "node:path";
 import { freePorts } from "#adapters/free-port.ts";
 import { say } from "../figures/context.ts";
+import { APICURIO_MANAGEMENT } from "../../test/harness/clients/installers.ts";
 import { cpuSeconds, nowMs } from "../../test/harness/measurement/machine.ts";
 import { run } from "../../test/harness/systems/jars.ts";
 import { anyOf, end, start, until } from "../../test/harness/systems/system.ts";
@@ -16,8 +17,7 @@ import {
   startRegistry,
 } from "./registry.ts";
 
-/** Later versions need Java 21. */
-const APICURIO = "3.0.9";
+const APICURIO = "3.3.3";
 /** Unmeasured rounds, in which the JVM and V8 compile. */
 const WARM_UP_ROUNDS = 6;
 
@@ -37,7 +37,7 @@ async function startApicurio(count: number, started: AsyncDisposableStack): Prom
   const [port] = await freePorts("127.0.0.1", 1);
   const settings = ["-Dquarkus.http.host=127.0.0.1", `-Dquarkus.http.port=${port}`, "-Dquarkus.log.level=WARN"];
   const place = { folder: DIRECTORY, logFile: path.join(DIRECTORY, "apicurio.log") };
-  const pids = [start("java", ["-Xmx1g", ...settings, "-jar", `apicurio-registry-app-${APICURIO}-runner.jar`], place)];
+  const pids = [start("java", ["-Xmx1g", ...settings, ...APICURIO_MANAGEMENT, "-jar", "quarkus-run.jar"], place)];
   started.defer(() => end(pids, 0));
   const url = `http://127.0.0.1:${port}/apis/ccompat/v7`;
   await until("Apicurio", () => call(`${url}/subjects`), { limitMs: 300_000, hasExited: anyOf(pids) });

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import path from "node:path";
 import { mavenJars } from "#testing/maven.ts";
-import { requirePrograms } from "#testing/system-packages.ts";
+import { requirePrograms, toolchainProblem } from "#testing/system-packages.ts";
 import { root } from "../root.ts";
 import { oneLine } from "./cell.ts";
 import { built, type Installed, sourceOf } from "./install.ts";
@@ -74,13 +74,19 @@ export async function ofMaven(name: string, main: readonly string[]): Promise<In
   return { ok: true, version, command: { file: "java", args } };
 }
 
+/** By default, Apicurio serves its health checks and metrics on port 9000 of every interface. */
+export const APICURIO_MANAGEMENT = ["-Dquarkus.management.host=127.0.0.1", "-Dquarkus.management.port=0"] as const;
+
 /** A registry of schemas that keeps them in a topic: the whole program, as Maven has it. */
 export async function apicurio(): Promise<Installed> {
+  const problem = toolchainProblem("java") ?? toolchainProblem("maven");
+  if (problem !== null) return { ok: false, reason: problem };
   const done = await built("apicurio", () => [["mvn", "-q", "-B", "dependency:unpack"]]);
   if (!done.ok) return done;
   const version = versionIn("apicurio", "pom.xml", /<apicurio.version>(.*)<\/apicurio.version>/);
-  const jar = path.join(done.folder, "program", `apicurio-registry-app-${version}-runner.jar`);
-  return { ok: true, version, command: { file: "java", args: [...SMALL_JVM, "-Xmx384m", "-jar", jar] } };
+  const jar = path.join(done.folder, "program", "quarkus-run.jar");
+  const args = [...SMALL_JVM, "-Xmx384m", ...APICURIO_MANAGEMENT, "-jar", jar];
+  return { ok: true, version, command: { file: "java", args } };
 }
 
 /** A driver in Go, built by the go.mod beside it. */

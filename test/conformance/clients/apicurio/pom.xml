@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Apicurio Registry, the whole program, for `make conformance`. Of 3.0 the last: later ones need Java 21. -->
+<!-- Apicurio Registry, the whole program, for `make conformance`. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.tidemark</groupId>
@@ -7,7 +7,7 @@
   <version>1</version>
   <packaging>pom</packaging>
   <properties>
-    <apicurio.version>3.0.9</apicurio.version>
+    <apicurio.version>3.3.3</apicurio.version>
   </properties>
   <build>
     <plugins>
