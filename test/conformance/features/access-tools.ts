@@ -7,7 +7,7 @@ import { withFolder } from "./folder.ts";
 import { mustSay, tool, TOOLS, toolWith, writeLines } from "./tool.ts";
 
 const PASSWORD = "ebb-and-flow";
-const CONFIGS = "kafka.admin.ConfigCommand";
+const CONFIGS = `${TOOLS}.ConfigCommand`;
 const ACLS = `${TOOLS}.AclCommand`;
 
 interface Newcomer {

@@ -61,7 +61,7 @@ async function topics(bench: Bench): Promise<void> {
 
 async function configs(bench: Bench): Promise<void> {
   await bench.cluster.makeTopic(bench.topic, { partitions: 1 });
-  const command = "kafka.admin.ConfigCommand";
+  const command = `${TOOLS}.ConfigCommand`;
   const entity = ["--entity-type", "topics", "--entity-name", bench.topic];
   await tool(bench, command, "--alter", ...entity, "--add-config", "retention.ms=12345000");
   mustSay(await tool(bench, command, "--describe", ...entity), /retention.ms=12345000/);

@@ -9,7 +9,7 @@
     <kafka.version>4.4.0</kafka.version>
   </properties>
   <dependencies>
-    <!-- The broker is the other side of MirrorMaker; of it ConfigCommand is used, too. -->
+    <!-- The broker is the other side of MirrorMaker. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka_2.13</artifactId>
@@ -25,12 +25,18 @@
       <artifactId>kafka-streams</artifactId>
       <version>${kafka.version}</version>
     </dependency>
-    <!-- These two have the smoke test of Streams. -->
+    <!-- These three have the smoke test of Streams. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
       <version>${kafka.version}</version>
-      <classifier>test</classifier>
+      <classifier>test-fixtures</classifier>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-streams</artifactId>
+      <version>${kafka.version}</version>
+      <classifier>test-fixtures</classifier>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
