@@ -9,6 +9,7 @@
     <dependency>
       <groupId>org.apache.avro</groupId>
       <artifactId>avro</artifactId>
+      <!-- 1.12.2 rejects {"type": "Name"} as the use of a named type, which the registry accepts as 1.12.1 does. -->
       <version>1.12.1</version>
     </dependency>
   </dependencies>
