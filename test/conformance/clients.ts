@@ -305,13 +305,13 @@ export const clients: readonly Client[] = [
     name: "Apicurio Registry",
     language: "Java",
     login: "SCRAM-SHA-512",
-    // Its groups have random names.
+    // Its groups have random names. It checks the configs of its topics at startup.
     rights: [
       {
         topics: ["_schemas", "kafkasql-*", "registry-events"],
         groups: ["*"],
         roles: ["Producer", "Consumer"],
-        allow: ["Create"],
+        allow: ["Create", "DescribeConfigs"],
       },
     ],
     features: schemaRegistry,
