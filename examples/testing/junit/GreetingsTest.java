@@ -8,7 +8,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Needs JUnit 5, kafka-clients, and `npm install --save-dev ./tidemark-VERSION.tgz` in the build directory. */
+/** Needs JUnit 6, kafka-clients, and `npm install --save-dev ./tidemark-VERSION.tgz` in the build directory. */
 class GreetingsTest {
   private static TidemarkCluster cluster;
 
