@@ -47,10 +47,9 @@ jobs:
           # The compatibility tests check out the releases.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 26
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: ./.github/actions/toolchains
+      - if: startsWith(matrix.part, 'clients')
+        run: rustup default 1.100
       # Outside Debian, Docker builds the arm64 image.
       - if: matrix.part == 'packaging'
         uses: docker/setup-qemu-action@v3
@@ -75,6 +74,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      - run: apt-get update && apt-get install --yes --no-install-recommends docker.io
+      - run: apt-get update && apt-get install --yes --no-install-recommends docker.io maven
+      - uses: ./.github/actions/toolchains
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make nightly PARTS="$PART"

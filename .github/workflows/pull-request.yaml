@@ -32,8 +32,5 @@ jobs:
           # The compatibility tests check out the releases.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 26
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: ./.github/actions/toolchains
       - run: make ${{ matrix.targets }}
