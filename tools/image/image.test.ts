@@ -1,5 +1,14 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { lstatSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  lstatSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { expect, jest, test } from "@jest/globals";
@@ -165,6 +174,19 @@ test("the loader is at the path that Node names, even if ldd reports another pat
   const paths = systemFiles({ node, addOns: [], libraries }).entries.map((entry) => `/${entry.path}`);
   expect(paths).toEqual(expect.arrayContaining([loaderOf(program), `${directory}/libc.so.6`]));
   expect(librariesNeededBy(program)).toContain("libstdc++.so.6");
+});
+
+test("a library beside the C library is preferred to the copy of a separately installed compiler", () => {
+  inFolder((folder) => {
+    const { files } = hostLibraries.resolve([node]);
+    copyFileSync(files.find((file) => file.endsWith("/libstdc++.so.6"))!, path.join(folder, "libstdc++.so.6"));
+    const env = jest.replaceProperty(process, "env", { ...process.env, LD_LIBRARY_PATH: folder });
+    try {
+      expect(hostLibraries.resolve([node]).files).toEqual(files);
+    } finally {
+      env.restore();
+    }
+  });
 });
 
 test("a second build, as the Dockerfile stages it, has the same files with the same bytes and modes", () => {

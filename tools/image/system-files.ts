@@ -36,13 +36,20 @@ export interface LibrarySource {
 const libcDirectory = (files: readonly string[]): string =>
   path.dirname(files.find((file) => file.includes("/libc.so")) ?? "/lib/none");
 
+function linkedFiles(programs: readonly string[], env: NodeJS.ProcessEnv): string[] {
+  const listed = programs.map((program) => run("ldd", [program], { env })).join("\n");
+  const missing = /(\S+) => not found/.exec(listed);
+  if (missing !== null) throw new Error(`${missing[1]} is not on this machine, and Node or an add-on needs it`);
+  return listed.match(/\/\S+(?= \(0x)/g) ?? [];
+}
+
 export const hostLibraries: LibrarySource = {
   resolve(programs) {
-    const listed = programs.map((program) => run("ldd", [program])).join("\n");
-    const missing = /(\S+) => not found/.exec(listed);
-    if (missing !== null) throw new Error(`${missing[1]} is not on this machine, and Node or an add-on needs it`);
-    const files = listed.match(/\/\S+(?= \(0x)/g) ?? [];
-    return { files, directory: libcDirectory(files) };
+    const directory = libcDirectory(linkedFiles(programs, process.env));
+    // The loader may prefer the libraries of a separately installed compiler. Those get no security updates from the
+    // distribution, and would enter the image without a licence or an entry in its SBOM.
+    const searched = [directory, process.env["LD_LIBRARY_PATH"]].filter(Boolean).join(":");
+    return { files: linkedFiles(programs, { ...process.env, LD_LIBRARY_PATH: searched }), directory };
   },
   packagesOf: debianPackagesOf,
 };
