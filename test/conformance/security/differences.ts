@@ -48,7 +48,6 @@ export const differences: Readonly<Record<string, string>> = {
     "settings replaced": "settings of all brokers can be replaced",
     "states of share groups": "Kafka calls a topic that does not exist an invalid request",
     "offsets of share groups": "Kafka names no error for a topic that does not exist",
-    "rules that concern nobody made": "Kafka takes hosts that no client can have",
     "rules of any kind made": "Kafka answers UNKNOWN_SERVER_ERROR",
     "groups deleted": "somebody who was given a member id is about to join",
   }),
