@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { existsSync, globSync, readFileSync, realpathSync } from "node:fs";
 import type { Component } from "../../package/components.ts";
 import type { TarEntry } from "./tar.ts";
 
@@ -20,12 +20,24 @@ const fileEntry = (path: string, content: string | Buffer): TarEntry => ({
   content: Buffer.from(content),
 });
 
-/** The packages that have `files`; none on a Linux of another kind. */
-export function debianPackagesOf(files: readonly string[]): DebianPackages {
+function ownersOf(files: readonly string[]): Set<string> {
   // A package lists a library under /lib or under /usr/lib, and the first may be a link to the second.
   const paths = files.flatMap((file) => [realpathSync(file), realpathSync(file).replace(/^\/usr/, "")]);
-  const owners = new Set(dpkgQuery(["--search", ...paths]).match(/^[^\s,]+(?=: |, )/gm));
-  return describePackages([...owners].sort().map((name) => dpkgQuery(["--status", name])));
+  return new Set(dpkgQuery(["--search", ...paths]).match(/^[^\s,]+(?=: |, )/gm));
+}
+
+/** The packages that have `files`; none on a Linux of another kind. */
+export function debianPackagesOf(files: readonly string[]): DebianPackages {
+  return describePackages([...ownersOf(files)].sort().map((name) => dpkgQuery(["--status", name])));
+}
+
+const hasOwner = (file: string): boolean => ownersOf([file]).size > 0;
+
+/** The packaged version of a library. ldconfig links its name to the newest version, whoever has installed that. */
+export function packagedVersionOf(library: string, isPackaged: (file: string) => boolean = hasOwner): string {
+  const versions = globSync(`${library}.*`);
+  if (versions.length <= 1 || isPackaged(realpathSync(library))) return library;
+  return versions.find(isPackaged) ?? library;
 }
 
 /** Describes packages by their entries in dpkg's status file. `root` is the directory into which they are unpacked. */

@@ -7,6 +7,7 @@ import {
   readFileSync,
   readlinkSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -14,6 +15,7 @@ import path from "node:path";
 import { expect, jest, test } from "@jest/globals";
 import { builtFiles } from "../../package/files.ts";
 import { imageArchive } from "./archive.ts";
+import { packagedVersionOf } from "./debian-packages.ts";
 import { librariesNeededBy, loaderOf } from "./elf.ts";
 import { hostBinaries, imageLayers } from "./layers.ts";
 import { linuxOn, packageComponents, productionPackages } from "./production-files.ts";
@@ -186,6 +188,19 @@ test("a library beside the C library is preferred to the copy of a separately in
     } finally {
       env.restore();
     }
+  });
+});
+
+test.each([
+  ["libx.so.6.30", "libx.so.6.30"],
+  ["libx.so.6.36", "libx.so.6"],
+  ["no version", "libx.so.6"],
+])("if a library has two versions and %s is packaged, the image gets %s", (packaged, expected) => {
+  inFolder((folder) => {
+    for (const name of ["libx.so.6.30", "libx.so.6.36"]) writeFileSync(path.join(folder, name), "");
+    const library = path.join(folder, "libx.so.6");
+    symlinkSync("libx.so.6.36", library);
+    expect(path.basename(packagedVersionOf(library, (file) => file.endsWith(packaged)))).toBe(expected);
   });
 });
 

@@ -3,7 +3,7 @@ import path from "node:path";
 import { rootCertificates } from "node:tls";
 import type { Component } from "../../package/components.ts";
 import { run } from "./commands.ts";
-import { type DebianPackages, debianPackagesOf } from "./debian-packages.ts";
+import { type DebianPackages, debianPackagesOf, packagedVersionOf } from "./debian-packages.ts";
 import { loaderOf, stripped } from "./elf.ts";
 import { DATA_DIRECTORIES, USER_ID } from "./runtime-config.ts";
 import type { TarEntry } from "./tar.ts";
@@ -62,7 +62,9 @@ function libraryFiles(source: LibrarySource, programs: readonly string[], loader
   const { files, directory } = source.resolve(programs);
   const resolvers = resolverLibraries.map((name) => path.join(libcDirectory(files), name)).filter(existsSync);
   const targetOf = (name: string): string => (name === path.basename(loader) ? loader : path.join(directory, name));
-  const libraries = new Map([...files, ...resolvers].map((file) => [targetOf(path.basename(file)), file]));
+  const libraries = new Map(
+    [...files, ...resolvers].map((file) => [targetOf(path.basename(file)), packagedVersionOf(file)]),
+  );
   if (!libraries.has(loader)) throw new Error(`Node's loader ${loader} was not found: use BUILDER=docker`);
   return libraries;
 }
