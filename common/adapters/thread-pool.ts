@@ -17,9 +17,8 @@ const syncs = new Semaphore(SYNCS_AT_ONCE);
 const removals = new Semaphore(REMOVALS_AT_ONCE);
 
 /** Takes effect if the process with this environment has not used its pool yet. A user's own value stays. */
-export function sizeThreadPool(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+export function sizeThreadPool(env: NodeJS.ProcessEnv): void {
   env["UV_THREADPOOL_SIZE"] ??= `${THREADS}`;
-  return env;
 }
 
 export const syncing = (descriptor: number, options?: { isUrgent: boolean }): Promise<void> =>
