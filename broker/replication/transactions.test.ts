@@ -68,7 +68,7 @@ describe("the first batch of a transaction", () => {
     expect(append("c", { at: 2 }).kind).toBe("unverified");
   });
 
-  test("does not begin anew a transaction that has ended while the coordinator was asked", async () => {
+  test("does not reopen a transaction that ended during the request to the coordinator", async () => {
     await started();
     const guard = guardOf(append("late", { at: 0 }));
     expect(end({ isCommit: false }).kind).toBe("appended");
@@ -102,7 +102,7 @@ describe("the first batch of a transaction", () => {
     write("a", { at: 0 });
   });
 
-  test("of a producer that nobody knows begins at sequence 0 with version 2 of transactions", async () => {
+  test("of an unknown producer starts at sequence 0 in transaction version 2", async () => {
     await started();
     const batch = batchOf(["a"], { producer: { id: 7, epoch: 0, baseSequence: 4 }, isTransactional: true });
     const of = (transactionVersion: number) => ({ acks: -1, nowMs: 0, transactionVersion }) as const;

@@ -10,7 +10,7 @@ function harness() {
   return { clock, lines, logger: new LimitedLogger({ clock, logger }) };
 }
 
-test("of a flood of one warning ten lines are written, and then how many were left out", async () => {
+test("a repeated warning is logged ten times, followed by the number of omitted lines", async () => {
   const { clock, lines, logger } = harness();
   for (let remote = 0; remote < 5000; remote++) logger.warn("refused", { remote });
   expect(lines.map(({ fields }) => fields)).toEqual(Array.from({ length: 10 }, (_, remote) => ({ remote })));
@@ -32,7 +32,7 @@ test("each warning has a count of its own, and every ten seconds a new one", asy
   expect(lines.at(-1)?.message).toBe("a flood");
 });
 
-test("a warning that comes now and then is always written, and nothing is said to be left out", async () => {
+test("an occasional warning is always logged, and no omitted lines are reported", async () => {
   const { clock, lines, logger } = harness();
   for (let i = 0; i < 40; i++) {
     logger.warn("now and then");

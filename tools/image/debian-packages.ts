@@ -33,7 +33,7 @@ export function debianPackagesOf(files: readonly string[]): DebianPackages {
 
 const hasOwner = (file: string): boolean => ownersOf([file]).size > 0;
 
-/** The packaged version of a library. ldconfig links its name to the newest version, whoever has installed that. */
+/** The packaged version of a library. ldconfig links its name to the newest version, even an unpackaged one. */
 export function packagedVersionOf(library: string, isPackaged: (file: string) => boolean = hasOwner): string {
   const versions = globSync(`${library}.*`);
   if (versions.length <= 1 || isPackaged(realpathSync(library))) return library;

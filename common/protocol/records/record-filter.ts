@@ -134,8 +134,8 @@ export function filterBatch(bytes: Uint8Array, at: number, rules: FilterRules): 
 const LOST_WITH_RECORDS = attributeBits.compression | attributeBits.transactional | attributeBits.deleteHorizon;
 
 /**
- * The batch without its records. Its header still names the producer's last sequence. It is of no transaction any more:
- * whoever reads the log anew would take one for open whose marker may be gone.
+ * The batch without its records. Its header still names the producer's last sequence. It is no longer transactional:
+ * its marker may be deleted, and a replay of the log would then treat the transaction as open.
  */
 export const withoutRecords = (bytes: Uint8Array, at: number): Uint8Array =>
   withBody(bytes, at, {

@@ -20,7 +20,7 @@ import { kafkaNameOf } from "./user-plan.ts";
 /** So long a password that stands in another Secret is not read again. */
 const READ_AGAIN_MS = 15_000;
 
-/** What the API server refuses is tried again; what a person must mend is not. */
+/** A rejection by the API server is retried; an error that an administrator must fix is not. */
 export interface SecretError {
   readonly conditionState: ConditionState;
   readonly isRetried: boolean;
