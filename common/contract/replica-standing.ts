@@ -127,7 +127,7 @@ export const lastMembersOf = (row: PartitionRow): BrokerId[] => [...row.elr, ...
 export const lastKnownElrOf = (row: PartitionRow): readonly BrokerId[] => row.lost;
 
 /** A member that may have lost records, or its whole disk, cannot confirm a candidate's log end. */
-export const canMembersConfirmEnd = (row: PartitionRow): boolean => row.lost.length === 0;
+const canMembersConfirmEnd = (row: PartitionRow): boolean => row.lost.length === 0;
 
 /** Which of the records that it once stored the replica may lack, according to the faults that were reported. */
 export function suspectedLossOf(row: PartitionRow, broker: BrokerId): "none" | "pageCache" | "any" {

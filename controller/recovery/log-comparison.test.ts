@@ -110,6 +110,18 @@ test.each([
   expect([cluster.row().leader, extendFrom]).toEqual([-1, [haveAllReturned ? 2 : 3]]);
 });
 
+test("a clean election extends the best log with the batches that continue it in a pending copy", async () => {
+  const cluster = await afterOutage();
+  await restart(cluster, 1, { strandedEnd: 11 });
+  await restart(cluster, 2, {});
+  const best = cluster.broker(1);
+  const { query, partitions, extendFrom } = best.received.findLast((message) => message.type === "queryLogEnds")!;
+  expect([cluster.row().leader, extendFrom]).toEqual([-1, [1]]);
+  best.say({ type: "logEnds", query, ends: [{ ...partitions[0], lastEpoch: 0, logEnd: 11 }] });
+  await cluster.pass(50);
+  expect([cluster.row().leader, cluster.controller.status().uncleanElections]).toEqual([1, 0]);
+});
+
 test.each([
   ["clean if the extension reaches", 12, 0],
   ["lossy if a gap separates the extended log from", 10, 1],

@@ -1,6 +1,6 @@
 import { type BrokerId, FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
 import { type ElectionWait, electionWaitOf } from "#contract/election-wait.ts";
-import { canMembersConfirmEnd, isLastMember, isUncompared, lastKnownElrOf } from "#contract/replica-standing.ts";
+import { isLastMember, isUncompared, lastKnownElrOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ReplicaEnd } from "../events.ts";
 import { canReportEnd } from "../offline-partitions.ts";
@@ -64,11 +64,12 @@ function committedEndOf(row: PartitionRow, end: ReplicaEnd): Offset {
   return isLastMember(row, broker) ? missingEnd : FIRST_OFFSET;
 }
 
-/** Before an election, the best log appends the batches that replicas have after a gap (docs/adr/0053). */
-export function extensionOf({ row, ends, wait }: Findings): { broker: BrokerId; extendFrom: BrokerId[] } | null {
-  // A crashed candidate may have lost its end unnoticed. Only the other last members can confirm that it has not.
-  const isConfirmed = wait.reason === "UncleanShutdown" && wait.brokers.length === 0 && canMembersConfirmEnd(row);
-  if (isConfirmed || row.awaitsRestore === true) return null;
+/**
+ * Before an election, the best log appends the batches that replicas have after a gap (docs/adr/0053). That includes a
+ * clean election: all of its candidates have crashed, and may have lost their log ends unnoticed.
+ */
+export function extensionOf({ row, ends }: Findings): { broker: BrokerId; extendFrom: BrokerId[] } | null {
+  if (row.awaitsRestore === true) return null;
   const best = greatestEnd(row, ends)!;
   const extendFrom = ends.filter(({ strandedEnd = 0 }) => strandedEnd > best.logEnd).map(({ broker }) => broker);
   return extendFrom.length === 0 ? null : { broker: best.broker, extendFrom };
