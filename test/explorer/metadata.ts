@@ -1,4 +1,4 @@
-import { lowerOffset, NO_EPOCH, type Offset } from "#base/ids.ts";
+import { FIRST_OFFSET, lowerOffset, NO_EPOCH, type Offset } from "#base/ids.ts";
 import { areSameRanges } from "#base/offset-ranges.ts";
 import { damageOf } from "#contract/partition-damage.ts";
 import { lossSince } from "../../broker/replication/discard-rule.ts";
@@ -54,7 +54,8 @@ function lead(world: World, broker: Broker): void {
   const { leaderEpoch, lossyEpoch = NO_EPOCH, missedDeletion } = world.row;
   const end = broker.completeness.leaderEnd({ epoch: leaderEpoch, lastEpoch: lastEpochOf(broker.log) });
   const followers = world.brokers.map(() => ({ isAligned: false, logEnd: null }));
-  broker.leadership = { epochStart: endOf(broker.log), ...end, followers, pendingIsr: null };
+  const confirmedStarts = world.brokers.map(() => FIRST_OFFSET);
+  broker.leadership = { epochStart: endOf(broker.log), ...end, followers, confirmedStarts, pendingIsr: null };
   broker.alignedEpoch = lossyEpoch;
   lowerMissingEnd(broker, broker.highWatermark);
   // Models `ReplicaStart.onLead`.

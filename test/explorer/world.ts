@@ -17,6 +17,8 @@ export interface Leadership {
   readonly isEndKnown: boolean;
   /** By broker id. */
   readonly followers: readonly Progress[];
+  /** By broker id: the last log start that the follower could have confirmed in this leader epoch. */
+  readonly confirmedStarts: readonly Offset[];
   /** The proposal of a leader whose control stream is delayed. */
   readonly pendingIsr: Exclude<IsrState, { kind: "committed" }> | null;
 }

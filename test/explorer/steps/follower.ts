@@ -1,4 +1,4 @@
-import { higherOffset, lowerOffset, NO_EPOCH } from "#base/ids.ts";
+import { FIRST_OFFSET, higherOffset, lowerOffset, NO_EPOCH } from "#base/ids.ts";
 import type { LogConflict } from "#contract/log-conflict.ts";
 import { conflictVerdict } from "../../../broker/replication/damage/conflict-verdict.ts";
 import { conflictOf, type Mismatch, truncationOf } from "../../../broker/replication/follower/mismatch.ts";
@@ -20,7 +20,7 @@ import {
 } from "../log.ts";
 import { lowerMissingEnd, submit } from "../metadata.ts";
 import { type Broker, isConnected, ownCompleteness, type Step, type World } from "../world.ts";
-import { propose, setProgress } from "./leader.ts";
+import { propose, setConfirmedStart, setProgress } from "./leader.ts";
 
 /** Two running replicas in the same leader epoch. */
 interface Channel {
@@ -65,6 +65,7 @@ function open(world: World, channel: Channel): void {
     lacksCommitted: isInIsr && logEnd < leader.highWatermark,
   });
   setProgress(leader, id, progress);
+  setConfirmedStart(leader, id, FIRST_OFFSET);
   if (outcome === "lostWrites" && isInIsr) return propose(world, leader, { removed: [id], incomplete: [id] });
   const claim = { completeFromEpoch: leader.completeness.completeFromEpoch, logStart: leader.log.logStart };
   switch (alignment.kind) {

@@ -148,6 +148,12 @@ export function setProgress(leader: Broker, id: BrokerId, { isAligned, logEnd }:
   leader.leadership = { ...leadership, followers: leadership.followers.with(id, { isAligned, logEnd }) };
 }
 
+export function setConfirmedStart(leader: Broker, id: BrokerId, logStart: Offset): void {
+  const leadership = leader.leadership!;
+  if (leadership.confirmedStarts[id] === logStart) return;
+  leader.leadership = { ...leadership, confirmedStarts: leadership.confirmedStarts.with(id, logStart) };
+}
+
 /** Follows every step, as `Leadership.advance` follows every write, ack and row. */
 export function advance(world: World, leader: Broker): void {
   const { isr, minIsr } = world.rowOf(leader);
@@ -160,15 +166,24 @@ export function advance(world: World, leader: Broker): void {
   const input = { previous, members, isrSize: isr.length, minIsr };
   leader.highWatermark = nextHighWatermark(input, { ackedEndOf: (id) => ackedEndOf(leader, id) });
   if (leader.highWatermark > previous) noteCommits(world, leader, previous);
+  confirmStarts(world, leader);
   if (leader.log.logStart > FIRST_OFFSET) noteLowWatermark(world, world.rowOf(leader), lowWatermarkOf(world, leader));
+}
+
+/** A follower that has applied a later leader epoch has closed its channel, although this leader may not know it. */
+function confirmStarts(world: World, leader: Broker): void {
+  for (const follower of world.brokers) {
+    const isAligned = leader.leadership!.followers[follower.id]!.isAligned;
+    if (!isAligned || world.rowOf(follower).leaderEpoch !== world.rowOf(leader).leaderEpoch) continue;
+    setConfirmedStart(leader, follower.id, follower.log.logStart);
+  }
 }
 
 /** Models `RecordDeletion`. A client may request the deletion of records that retention has deleted already. */
 function lowWatermarkOf(world: World, leader: Broker): Offset {
-  const { followers, pendingIsr } = leader.leadership!;
+  const { confirmedStarts, pendingIsr } = leader.leadership!;
   const row = world.rowOf(leader);
   const electable = [...maximalIsr(pendingIsr ?? committedIsr(row.isr)), ...lastMembersOf(row)];
-  const startOf = (id: BrokerId): Offset =>
-    id === leader.id || followers[id]!.isAligned ? world.broker(id).log.logStart : FIRST_OFFSET;
+  const startOf = (id: BrokerId): Offset => (id === leader.id ? leader.log.logStart : confirmedStarts[id]!);
   return electable.map(startOf).reduce(lowerOffset);
 }
