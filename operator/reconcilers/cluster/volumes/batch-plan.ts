@@ -148,8 +148,12 @@ function awaitCapacity(situation: Situation, batch: Batch): Step | null {
 function brokersMaxOf(situation: Situation, { hasFreeNode }: Shortage): number {
   const { replicas } = situation.cluster.spec;
   const racks = [...Map.groupBy(locationsOf(situation), ({ rack }) => rack).values()];
-  const spareRackCount = racks.filter((placed) => placed.every(({ broker }) => broker >= replicas)).length;
-  const temporaryMax = (hasFreeNode === true ? 2 : 1) * replicas + spareRackCount;
+  const regularCounts = racks.map((placed) => placed.filter(({ broker }) => broker < replicas).length);
+  // The scheduler fills a spare rack like the others. A higher count shows that the others accept no more pods.
+  const rackMax = 2 * Math.max(...regularCounts);
+  const spareRacks = racks.filter((_, index) => regularCounts[index] === 0);
+  const inSpareRacks = spareRacks.reduce((sum, { length }) => sum + Math.min(length, rackMax), 0);
+  const temporaryMax = (hasFreeNode === true ? 2 : 1) * replicas + inSpareRacks;
   return Math.min(replicas + temporaryMax, BROKERS_MAX);
 }
 
