@@ -63,16 +63,6 @@ describe("a change of spec.storage with replaceOutdatedVolumes", () => {
     expect([world.placement, world.volumes]).toEqual(["a1 a1 b1 b1", Array(4).fill("new 1Gi")]);
   });
 
-  test("adds another temporary broker if two have started in a rack that its regular broker has left", async () => {
-    const spec = { replicas: 2, brokersPerNode: 1, rack: { topologyKey: ZONE_KEY } };
-    const world = await VolumeWorld.started({ spec, nodes: ["a1", "b1", "a2", "b2"], assignments: [[0, 1]] });
-    world.edit({ storage: NEW_STORAGE });
-    await world.until("Draining broker 0");
-    world.nodes.add(["c1", "c2"]);
-    await world.finish();
-    expect(world.placement).toBe("c1 b1");
-  });
-
   test("grows a volume whose class cannot expand it", async () => {
     const world = await single();
     const patch = world.kubernetes.patch.bind(world.kubernetes);

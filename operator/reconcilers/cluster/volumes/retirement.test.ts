@@ -35,6 +35,20 @@ describe("retiring nodes", () => {
     expect(world.history.join()).not.toMatch(/Blocked|More free nodes/);
   });
 
+  test("adds another temporary broker if two have started in a rack that its regular broker has left", async () => {
+    const world = await VolumeWorld.started({
+      spec: { replicas: 2, brokersPerNode: 1, rack, storage: LOCAL_STORAGE },
+      nodes: ["a1", "b1", "a2", "a3", "b2", "b3"],
+      assignments: [[0, 1]],
+    });
+    world.retire("a1");
+    await world.until("Draining broker 0");
+    world.nodes.add(["c1", "c2"]);
+    world.retire("a1", "b1");
+    await world.finish();
+    expect(world.placement).toBe("c1 b3");
+  });
+
   test("needs only one free node where brokers may share nodes", async () => {
     const world = await VolumeWorld.started({ spec: { storage: LOCAL_STORAGE } });
     world.nodes.add(["d1"]);
