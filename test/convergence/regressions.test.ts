@@ -350,6 +350,11 @@ test.each<[string, Partial<Setup>, Event[]]>([
       { kind: "evict", broker: 0 },
     ],
   ],
+  [
+    "a size that is mistyped just after a PVC is deleted",
+    { terminationSeconds: 1 },
+    [wait(2.5), replace({ size: "1Gi" }), wait(16.5), replace({ size: "1Mi" })],
+  ],
 ])("the operator converges after %s", async (_, setup, events) => {
   const run = new Run({ setup: { storageClass: "local", nodes: 2, ...setup }, events });
   expect(await run.execute()).toBeNull();

@@ -68,6 +68,7 @@ import {
 import { isTemplateOld, planStorage, type StoragePlan } from "./storage-plan.ts";
 import { areServedListenersWeaker, canRevertRoll } from "../security/weaker-template.ts";
 import { storageConditionOf } from "../status/storage-condition.ts";
+import { heldSizeOf } from "../volumes/capacity.ts";
 import { type DeletedClaims, deletedClaimsOf } from "../volumes/deleted-claims.ts";
 import {
   brokersAwaitingNodes,
@@ -394,6 +395,7 @@ function storageOf(
     wantedAttributes: cluster.spec.storage?.volumeAttributesClass,
     brokers,
     hasOldTemplate: isTemplateOld(claimTemplateOf(statefulSet), desiredClaimTemplateOf(cluster, wanted)),
+    heldSize: heldSizeOf(observed),
     claims,
     outdated: replacement.outdated,
     frozen: frozenClaims(observed),

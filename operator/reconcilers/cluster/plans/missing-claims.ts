@@ -4,6 +4,7 @@ import { claimFor, isEphemeral, minSizeOf } from "../../../specs/stateful-set.ts
 import { type Action, claimKey, resizeKey } from "../actions/actions.ts";
 import { exceedsQuota } from "../actions/refusals.ts";
 import { activeControllerStatus, type ClusterObserved } from "../observation/cluster-observed.ts";
+import { heldSizeOf } from "../volumes/capacity.ts";
 import { disksAbove } from "../volumes/disks.ts";
 import { claimOfBroker } from "../volumes/outdated-volumes.ts";
 import { idsBetween } from "../volumes/replacement-step.ts";
@@ -37,8 +38,9 @@ export function planMissingClaims(observed: ClusterObserved, replicas: number): 
   // The first of several brokers must not take the quota that the others need to start at all.
   const mustShare = lost.length > 1 && memory.refusals.values().some(exceedsQuota);
   const creation = (broker: number): Action => {
-    const sizeMin = smallestSizeFor(observed, broker);
-    const object = claimFor(cluster, broker, { size: mustShare ? sizeMin : currentSizeOf(observed) });
+    const size = (lost.includes(broker) ? heldSizeOf(observed) : null) ?? currentSizeOf(observed);
+    const sizeMin = smallestSizeFor(observed, broker, size);
+    const object = claimFor(cluster, broker, { size: mustShare ? sizeMin : size });
     return {
       kind: "create",
       key: claimKey(object.metadata.name),
@@ -53,13 +55,13 @@ export function planMissingClaims(observed: ClusterObserved, replicas: number): 
   };
 }
 
-/** `spec.storage.size`, or more if the broker's replicas need it. Without their size, it is the current size. */
-function smallestSizeFor(observed: ClusterObserved, broker: number): string {
-  const [minSize, currentSize] = [minSizeOf(observed.cluster), currentSizeOf(observed)];
-  if (observed.replicaBytes === null) return currentSize;
+/** `spec.storage.size`, or more if the broker's replicas need it. Without their size, it is `fullSize`. */
+function smallestSizeFor(observed: ClusterObserved, broker: number, fullSize: string): string {
+  const minSize = minSizeOf(observed.cluster);
+  if (observed.replicaBytes === null) return fullSize;
   const neededBytes = Math.ceil((observed.replicaBytes.get(broker) ?? 0) / GIBIBYTE) * GIBIBYTE;
   if (neededBytes <= amount(minSize)) return minSize;
-  return neededBytes < amount(currentSize) ? quantityText(neededBytes) : currentSize;
+  return neededBytes < amount(fullSize) ? quantityText(neededBytes) : fullSize;
 }
 
 /** Orders the expansions by need, and omits those that could take the quota of a broker without a volume. */

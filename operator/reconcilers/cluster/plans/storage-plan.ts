@@ -121,6 +121,8 @@ export interface StorageInput {
   readonly brokers: number;
   /** The StatefulSet's claim template differs from the desired one. */
   readonly hasOldTemplate: boolean;
+  /** See `heldSizeOf`. */
+  readonly heldSize: string | null;
   readonly claims: readonly Claim[];
   /** The PVCs that a volume replacement will delete. */
   readonly outdated: readonly Claim[];
@@ -247,6 +249,7 @@ export function planStorage(input: StorageInput): {
 /** The new claim template follows expansions and rolls, unless these would wait for it, or never end. */
 function mayRecreateStatefulSet(input: StorageInput, unexpanded: readonly Claim[]): boolean {
   const { claims, outdated, refusalOf } = input;
+  if (input.heldSize !== null) return false;
   // Without a volume, no broker has started, so there is no roll to remember.
   if (claims.every(({ isPending }) => isPending)) return true;
   const hasWrongClaim = claims.some((claim) => claim.isEmpty && !claim.temporaryFor && !isDesired(claim, input));

@@ -85,8 +85,13 @@ function attributesState({ wantedAttributes, kept, overdue }: StorageFindings): 
   return { ...condition("False", "Modifying", `${subject} yet. ${needs}`), needsAdministrator };
 }
 
-function templateState({ hasOldTemplate, isRemade, recreationRefusal }: StorageFindings): ConditionState | null {
+function templateState(findings: StorageFindings): ConditionState | null {
+  const { hasOldTemplate, heldSize, wanted, isRemade, recreationRefusal } = findings;
   if (!hasOldTemplate) return null;
+  if (heldSize !== null) {
+    const message = `New volumes keep the size ${heldSize} until the replicas are known to fit into ${wanted}.`;
+    return condition("False", "ReplacingVolumes", `${message} ${keepingAdvice(findings) ?? ""}`.trimEnd());
+  }
   if (!isRemade || recreationRefusal === undefined) {
     const recreation = isRemade ? "is being recreated" : "is recreated after the rolling restart; see Progressing";
     return condition("False", "Resizing", `The StatefulSet ${recreation}.`);

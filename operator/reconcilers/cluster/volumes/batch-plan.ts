@@ -18,6 +18,7 @@ import { podProblem } from "../status/pod-problem.ts";
 import { setAsideWarning } from "../status/set-aside-warning.ts";
 import {
   type Batch,
+  heldSizeOf,
   locationsOf,
   type Shortage,
   shortageOf,
@@ -43,6 +44,7 @@ import {
   hasUnusableBrokers,
   isHealingStarved,
   outdatedAgain,
+  overtakenClaims,
 } from "./temporary-brokers.ts";
 
 /** A broker that drains for the replacement of `volume`. */
@@ -59,6 +61,10 @@ const holdsNothing = ({ assigned, unconfirmed, setAside }: BrokerOverview): bool
 export const hasDemoted = (status: ClusterOverview | null, brokers: readonly number[]): boolean =>
   demotedBrokers(status).some(({ id }) => brokers.includes(id));
 
+/** Whether a move is stalled because the disk of one of these brokers is nearly full. */
+export const hasPausedCopy = (status: ClusterOverview | null, brokers: readonly number[]): boolean =>
+  status?.stalledMoves?.some(({ reason, broker }) => reason === "CopyPaused" && brokers.includes(broker!)) === true;
+
 /**
  * A reassignment cannot complete while a broker of its target is demoted, and replicas do not move back to a demoted
  * broker. Null if no broker is demoted.
@@ -71,7 +77,7 @@ export function awaitDemotions({ cluster, status }: Situation): Step | null {
   return { ...step, awaitsDemotion: true };
 }
 
-/** Starts to drain the first batch that has somewhere to go. Demoted brokers are drained before all others. */
+/** Starts to drain the first batch that has somewhere to go. Demoted brokers go first, then those that stall a move. */
 export function startBatch(situation: Situation): Step {
   const { cluster, status, outdated, nodesMin } = situation;
   const waiting = awaitFit(situation, outdated) ?? awaitPreconditions(situation);
@@ -88,7 +94,8 @@ export function startBatch(situation: Situation): Step {
     (group): Batch => ({ ...group[0]!, brokers: group.map(({ broker }) => broker) }),
   );
   const demoted = all.filter(({ brokers }) => hasDemoted(status, brokers));
-  const batches = demoted.length > 0 ? demoted : all;
+  const full = all.filter(({ brokers }) => hasPausedCopy(status, brokers));
+  const batches = [demoted, full].find(({ length }) => length > 0) ?? all;
   assert(batches.length > 0, "an outdated broker runs on a node");
   const batch = batches.find((one) => awaitCapacity(situation, one) === null);
   if (batch === undefined) return awaitCapacity(situation, batches[0]!)!;
@@ -101,7 +108,7 @@ export function startBatch(situation: Situation): Step {
 }
 
 /** Null if the replicas of each of these brokers fit into its new volume. */
-function awaitFit(situation: Situation, brokers: readonly number[]): Step | null {
+export function awaitFit(situation: Situation, brokers: readonly number[]): Step | null {
   const { status, replicaBytes } = situation;
   const shrinking = shrinkingOf(situation, brokers);
   if (shrinking.length === 0) return null;
@@ -129,7 +136,8 @@ function awaitPreconditions(situation: Situation): Step | null {
   const template = claimTemplateOf(statefulSet);
   const wanted = desiredClaimTemplateOf(cluster, currentSizeOf(situation));
   if (template !== null && !isTemplateOld(template, wanted)) return null;
-  return working("Waiting for the StatefulSet's new claim template; see StorageResized and ConfigApplied.");
+  const unfit = heldSizeOf(situation) === null ? null : awaitFit(situation, idsBetween(0, cluster.spec.replicas));
+  return unfit ?? working("Waiting for the StatefulSet's new claim template; see StorageResized and ConfigApplied.");
 }
 
 function awaitCapacity(situation: Situation, batch: Batch): Step | null {
@@ -144,6 +152,7 @@ function awaitCapacity(situation: Situation, batch: Batch): Step | null {
 /**
  * With one temporary broker beside each regular one, the node and rack of a replaced broker are the emptiest. Temporary
  * brokers that have started elsewhere do not help: in a rack without regular brokers, or while no node was free.
+ * Neither do those of an earlier spec.
  */
 function brokersMaxOf(situation: Situation, { hasFreeNode }: Shortage): number {
   const { replicas } = situation.cluster.spec;
@@ -153,7 +162,7 @@ function brokersMaxOf(situation: Situation, { hasFreeNode }: Shortage): number {
   const rackMax = 2 * Math.max(...regularCounts);
   const spareRacks = racks.filter((_, index) => regularCounts[index] === 0);
   const inSpareRacks = spareRacks.reduce((sum, { length }) => sum + Math.min(length, rackMax), 0);
-  const temporaryMax = (hasFreeNode === true ? 2 : 1) * replicas + inSpareRacks;
+  const temporaryMax = (hasFreeNode === true ? 2 : 1) * replicas + inSpareRacks + overtakenClaims(situation).length;
   return Math.min(replicas + temporaryMax, BROKERS_MAX);
 }
 

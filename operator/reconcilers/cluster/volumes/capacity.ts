@@ -3,10 +3,12 @@ import type { V1Pod } from "@kubernetes/client-node";
 import { fieldsOf } from "../../../ports/kubernetes.ts";
 import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
 import { limitPerNode } from "../../../specs/scheduling.ts";
-import type { ClusterObserved } from "../observation/cluster-observed.ts";
+import { activeControllerStatus, type ClusterObserved } from "../observation/cluster-observed.ts";
 import { currentSizeOf, sizeLimitFieldOf } from "../plans/current-size.ts";
-import { amount } from "../plans/storage-plan.ts";
-import { claimOfBroker } from "./outdated-volumes.ts";
+import { claimTemplateOf } from "../plans/stateful-set-plan.ts";
+import { amount, hasClass } from "../plans/storage-plan.ts";
+import { claimOfBroker, isReplacementRequested } from "./outdated-volumes.ts";
+import { idsBetween } from "./replacement-step.ts";
 
 /* Whether the brokers of a replacement have somewhere to go. The scheduler decides, so this predicts its choice. */
 
@@ -145,6 +147,27 @@ export const sizeOf = ({ balancing }: ClusterOverview, broker: number): number |
 /** Those of the brokers whose new volume is smaller than their present one. */
 export const shrinkingOf = (observed: ClusterObserved, brokers: readonly number[]): number[] =>
   brokers.filter((id) => amount(claimOfBroker(observed, id)?.requested ?? null) > amount(currentSizeOf(observed)));
+
+/**
+ * The size of the claim template, while the replicas are not known to fit into the smaller size of the spec; otherwise
+ * null. A PVC may be deleted or lost at any time, so its successor gets this size, whoever creates it.
+ */
+export function heldSizeOf(observed: ClusterObserved): string | null {
+  const { cluster, claims, statefulSet, replicaBytes } = observed;
+  const size = claimTemplateOf(statefulSet)?.size ?? null;
+  if (!isReplacementRequested(cluster) || amount(size) <= amount(currentSizeOf(observed))) return null;
+  // A template that no volume can satisfy must not outlast the correction of the spec.
+  const unbound = claims.filter(({ isEmpty, temporaryFor }) => isEmpty && temporaryFor === undefined);
+  const hasWrongClass = unbound.some((claim) => !hasClass(claim, cluster.spec.storage?.storageClass ?? null));
+  const isProven = claims.some((claim) => Math.min(amount(claim.requested), amount(claim.capacity)) >= amount(size));
+  if (hasWrongClass || !isProven) return null;
+  const status = activeControllerStatus(observed);
+  // The controller may need the broker of an unbound PVC to become active.
+  if (status === null || replicaBytes === null) return unbound.length === 0 ? size : null;
+  const regular = idsBetween(0, cluster.spec.replicas);
+  const missing = regular.filter((id) => claimOfBroker(observed, id) === undefined);
+  return sizeProblem(observed, status, [...shrinkingOf(observed, regular), ...missing]) === null ? null : size;
+}
 
 /** Null if the replicas of each of these brokers fit into a new volume. */
 export function sizeProblem(

@@ -12,9 +12,11 @@ import type { Claim } from "../plans/storage-plan.ts";
 import {
   awaitBrokers,
   awaitDemotions,
+  awaitFit,
   continueBatch,
   drainsOf,
   hasDemoted,
+  hasPausedCopy,
   type Member,
   startBatch,
 } from "./batch-plan.ts";
@@ -22,7 +24,13 @@ import { missingNodesNote, sizeOf } from "./capacity.ts";
 import { brokerOfClaim, isOutdated, retiredNodesOf, temporaryClaims } from "./outdated-volumes.ts";
 import { placeholderNote, withPlaceholder } from "./placeholder-plan.ts";
 import { blocked, type Situation, type Step, working } from "./replacement-step.ts";
-import { adoptionActions, brokerCountOf, hasUnusableBrokers, removeTemporaryBrokers } from "./temporary-brokers.ts";
+import {
+  adoptionActions,
+  brokerCountOf,
+  hasUnusableBrokers,
+  removeTemporaryBrokers,
+  resumeReplacement,
+} from "./temporary-brokers.ts";
 
 export interface ReplacementPlan {
   /** The number of brokers that should run, including temporary ones. */
@@ -57,7 +65,7 @@ export function planReplacement(
   const idle = { brokers: replicas, outdated, actions: adoptionActions(observed), scale: null, conditionState: null };
   const hasStarted = temporaryCount > 0 || status?.brokers.some(({ replacement }) => replacement) === true;
   const isScaling =
-    (wasLevelling && !hasDemoted(status, ids)) ||
+    (wasLevelling && !hasDemoted(status, ids) && !hasPausedCopy(status, ids)) ||
     (presentReplicasOf(observed) ?? replicas) !== replicas ||
     status?.brokers.some(({ id }) => id >= replicas) === true;
   if (!hasStarted && (isScaling || (ids.length === 0 && unreadableNodes(observed) === null))) return idle;
@@ -96,18 +104,26 @@ function nextStep(situation: Situation, members: readonly Member[]): Step {
   const unreadable = unreadableNodes(situation);
   if (members.length > 0) return unreadable ?? continueBatch(situation, members);
   const extra = status.brokers.filter(({ id }) => id >= cluster.spec.replicas);
-  // A removal that has started completes, even if there is new work.
-  if (extra.some(({ isDraining }) => isDraining)) {
-    const { conditionState } = removalObstacleOf(situation) ?? {};
-    return { ...removeTemporaryBrokers(situation), ...(conditionState && { conditionState }) };
-  }
+  if (extra.some(({ isDraining }) => isDraining)) return continueRemoval(situation);
   if (unreadable !== null) return unreadable;
-  // Moves onto a demoted broker stall until its drain retargets them, so that drain must not wait for moves.
-  const unsettled = hasDemoted(status, outdated) ? null : (awaitDemotions(situation) ?? awaitMoves(status));
+  // Moves onto a demoted or full broker stall until its drain retargets them, so that drain must not wait for moves.
+  const moves = hasPausedCopy(status, outdated) ? null : awaitMoves(status);
+  const unsettled = hasDemoted(status, outdated) ? null : (awaitDemotions(situation) ?? moves);
   const waiting = awaitBrokers(situation) ?? unsettled;
   if (outdated.length > 0 && !hasUnusableBrokers(situation)) return waiting ?? startBatch(situation);
   const areNeeded = extra.some(({ assigned }) => assigned > 0);
   return (areNeeded ? waiting : null) ?? removeTemporaryBrokers(situation);
+}
+
+/** A removal that has started completes, even if there is new work, unless only new volumes can take the replicas. */
+function continueRemoval(situation: Situation): Step {
+  const { status, outdated } = situation;
+  const lacksSpace =
+    status.stalledMoves?.some(({ reason }) => reason === "NoDiskSpace") === true || hasPausedCopy(status, outdated);
+  const needsVolumes = lacksSpace && outdated.length > 0 && unreadableNodes(situation) === null;
+  const obstacle = removalObstacleOf(situation) ?? (needsVolumes ? awaitFit(situation, outdated) : null);
+  if (obstacle !== null) return { ...removeTemporaryBrokers(situation), conditionState: obstacle.conditionState };
+  return (needsVolumes ? resumeReplacement(situation) : null) ?? removeTemporaryBrokers(situation);
 }
 
 /** Why the regular brokers cannot take the replicas of the temporary brokers. */

@@ -1,3 +1,4 @@
+import type { ReplacementDrain } from "#contract/drain.ts";
 import { BROKERS_MAX } from "../../../resources/fields.ts";
 import { TEMPORARY_ANNOTATION } from "../../../specs/naming.ts";
 import { claimFor, minSizeOf } from "../../../specs/stateful-set.ts";
@@ -51,14 +52,55 @@ export function isHealingStarved({ cluster, status }: Situation): boolean {
 
 /** Whether brokers above `spec.replicas` must be removed first: they are not temporary, or the request has changed. */
 export function hasUnusableBrokers(situation: Situation): boolean {
-  const { cluster, status, brokers } = situation;
-  const isStale = (claim: Claim): boolean =>
-    claim.temporaryFor !== requestOf(cluster) && !canProveSpec(situation, claim);
+  return needsRemoval(situation) || staleClaims(situation).length > overtakenClaims(situation).length;
+}
+
+/** Whether a broker above `spec.replicas` is not temporary, or has a PVC on which it cannot keep running. */
+function needsRemoval(situation: Situation): boolean {
+  const { status, brokers } = situation;
   return (
     (presentReplicasOf(situation) ?? 0) > brokers ||
     status.brokers.some(({ id }) => id >= brokers) ||
-    temporaryClaims(situation).some((claim) => isStale(claim) || claim.isTerminating === true)
+    temporaryClaims(situation).some(({ isTerminating }) => isTerminating) ||
+    staleClaims(situation).some(({ isPending }) => isPending)
   );
+}
+
+const staleClaims = (situation: Situation): Claim[] =>
+  temporaryClaims(situation).filter(
+    (claim) => claim.temporaryFor !== requestOf(situation.cluster) && !canProveSpec(situation, claim),
+  );
+
+/**
+ * The PVCs from an earlier spec that are followed by a PVC for the present spec. Their brokers prove nothing, and only
+ * hold replicas until the replacement ends. See `resumeReplacement`.
+ */
+export function overtakenClaims(situation: Situation): Claim[] {
+  const { cluster } = situation;
+  const current = temporaryClaims(situation).filter(({ temporaryFor }) => temporaryFor === requestOf(cluster));
+  const last = Math.max(...current.map((claim) => brokerOfClaim(cluster, claim)));
+  return staleClaims(situation).filter((claim) => brokerOfClaim(cluster, claim) < last);
+}
+
+/** The PVCs of the temporary brokers that must match the spec before a volume is deleted. */
+function provingClaims(situation: Situation): Claim[] {
+  const overtaken = overtakenClaims(situation);
+  return temporaryClaims(situation).filter((claim) => !overtaken.includes(claim));
+}
+
+/**
+ * Cancels the removal of the temporary brokers. Null while one of them must leave first. If their volumes cannot prove
+ * the present spec, further temporary brokers are added. The drains last until the new PVCs exist, so that the stall
+ * stays visible if the API server rejects them.
+ */
+export function resumeReplacement(situation: Situation): Step | null {
+  const { cluster, brokers } = situation;
+  if (needsRemoval(situation)) return null;
+  if (!hasUnusableBrokers(situation)) {
+    return working("Cancelling the removal of the temporary brokers.", { drains: new Map() });
+  }
+  const addition = addTemporaryBrokers(situation, brokers + (cluster.spec.brokersPerNode ?? 1));
+  return { ...addition, brokers: cluster.spec.replicas, drains: removalDrains(situation) };
 }
 
 /** Whether a PVC from an earlier spec can still prove that volumes of the present spec are provisioned. */
@@ -74,7 +116,7 @@ function canProveSpec(situation: Situation, claim: Claim): boolean {
 function awaitProof(situation: Situation): Step | null {
   const { cluster } = situation;
   const wantedAttributes = cluster.spec.storage?.volumeAttributesClass;
-  const changing = temporaryClaims(situation).find(
+  const changing = provingClaims(situation).find(
     ({ capacity, attributes }) =>
       amount(capacity) < amount(minSizeOf(cluster)) || ![undefined, attributes?.current].includes(wantedAttributes),
   );
@@ -108,7 +150,7 @@ export function awaitTemporaryBrokers(situation: Situation): Step | null {
   const nodeCount = Math.max(1, Math.ceil((brokers - replicas) / brokersPerNode));
   const wanted = replicas + nodeCount * brokersPerNode;
   if (brokers < wanted) return addTemporaryBrokers(situation, wanted);
-  const wrong = temporaryClaims(situation).find((claim) => isOutdated(situation, claim));
+  const wrong = provingClaims(situation).find((claim) => isOutdated(situation, claim));
   if (wrong !== undefined) return outdatedAgain(situation, wrong);
   const certificate = certificates.states.find(({ lacksExtraBroker }) => lacksExtraBroker);
   if (certificate !== undefined) {
@@ -128,7 +170,7 @@ export function outdatedAgain({ nodes }: Situation, { uid, name }: Claim): Step 
 
 /** The scale plan drains and removes the registered brokers. A broker that never registered has had no replica. */
 export function removeTemporaryBrokers(situation: Situation): Step {
-  const { cluster, status, statefulSet, pods, nodesMin } = situation;
+  const { cluster, statefulSet, pods } = situation;
   const { replicas } = cluster.spec;
   const isUnused = (id: number): boolean =>
     brokerIn(situation, id) === undefined &&
@@ -137,6 +179,8 @@ export function removeTemporaryBrokers(situation: Situation): Step {
   const actions = temporaryClaims(situation)
     .filter((claim) => claim.isTerminating !== true && isUnused(brokerOfClaim(cluster, claim)))
     .map((claim) => deleteClaim(cluster, claim, `Deleted PVC ${claim.name} of a temporary broker.`));
-  const drains = new Map(status.brokers.filter(({ id }) => id >= replicas).map(({ id }) => [id, { nodesMin }]));
-  return working("Removing the temporary brokers.", { brokers: replicas, drains, actions });
+  return working("Removing the temporary brokers.", { brokers: replicas, drains: removalDrains(situation), actions });
 }
+
+const removalDrains = ({ cluster, status, nodesMin }: Situation): Map<number, ReplacementDrain> =>
+  new Map(status.brokers.filter(({ id }) => id >= cluster.spec.replicas).map(({ id }) => [id, { nodesMin }]));

@@ -22,6 +22,8 @@ export class SimulatedBrokers implements ClusterControls {
   partitionBytes = 2 ** 20;
   /** Whether followers catch up. */
   isCopying = true;
+  /** The volumes on which brokers have paused their copies for lack of space. */
+  readonly fullVolumes = new Set<string>();
   /** How long each broker's writes take. While this is empty, brokers report no waits. */
   readonly diskWaitsMs = new Map<number, number>();
   /** The disk usage in each broker's last report. */
@@ -144,7 +146,9 @@ export class SimulatedBrokers implements ClusterControls {
     const { brokers } = this.cluster.metadata.state;
     const isr = row.replicas.flatMap((broker) => {
       const brokerEpoch = this.#registered(broker)?.registered?.brokerEpoch;
-      const isExcluded = !row.isr.includes(broker) && isExcludedByDemotion(row, broker, (id) => brokers.get(id));
+      const isPaused = this.fullVolumes.has(this.#registered(broker)?.registration.storageId ?? "");
+      const isExcluded =
+        !row.isr.includes(broker) && (isPaused || isExcludedByDemotion(row, broker, (id) => brokers.get(id)));
       return brokerEpoch === undefined || isExcluded ? [] : { broker, brokerEpoch };
     });
     if (this.isCopying && isr.length > row.isr.length) leader?.propose(row, isr);
@@ -153,7 +157,7 @@ export class SimulatedBrokers implements ClusterControls {
     } else for (const id of row.removed) this.#registered(id)?.say({ type: "replicaRemoved", ...name });
   }
 
-  #loadOf({ broker: id, capacityBytes }: RunningPod): LoadReport {
+  #loadOf({ broker: id, volume, capacityBytes }: RunningPod): LoadReport {
     const size = this.partitionBytes;
     const held = this.rows.filter(({ isr, removed }) => [...isr, ...removed].some((one) => one === id));
     const topics = held
@@ -162,7 +166,8 @@ export class SimulatedBrokers implements ClusterControls {
     const sizeBytes = held.length * size;
     this.reportedBytes.set(id, sizeBytes);
     const disk = { totalBytes: capacityBytes, usedBytes: sizeBytes };
-    const broker = { sizeBytes, disk, bytesIn: 0, bytesOut: 0, busyMs: 0 };
+    const pause = this.fullVolumes.has(volume) && { copySpace: { availableBytes: 0, isPaused: true } };
+    const broker = { sizeBytes, disk, bytesIn: 0, bytesOut: 0, busyMs: 0, ...pause };
     return { type: "loadReport", periodMs: 1000, topics, broker };
   }
 }
