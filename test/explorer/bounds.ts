@@ -201,6 +201,12 @@ export const LARGE = {
     faults: ["stop", "lostEnd"],
     budget: { writes: 2, faults: 3, retentions: 1, endedWaits: 1 },
   },
+  "deletions-after-loss": {
+    ...PAIR,
+    minIsr: 1,
+    faults: ["powerLoss", "lostEnd"],
+    budget: { writes: 2, faults: 3, retentions: 1 },
+  },
   "long-gaps": {
     ...PAIR,
     minIsr: 1,
@@ -219,12 +225,6 @@ const RECOVERED = { ...PAIR, minIsr: 1, faults: ["stop"] } as const;
 
 /** These searches find the violations that docs/development/testing.md lists. They run only by name. */
 export const FAILING = {
-  "deletions-after-loss": {
-    ...PAIR,
-    minIsr: 1,
-    faults: ["powerLoss", "lostEnd"],
-    budget: { writes: 2, faults: 3, retentions: 1 },
-  },
   "recovery-after-loss": { ...RECOVERED, recoversFrom: "current", budget: { writes: 2, faults: 2, endedWaits: 1 } },
   "forgotten-loss": {
     ...RECOVERED,

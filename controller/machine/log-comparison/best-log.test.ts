@@ -220,3 +220,12 @@ describe("a member with an emptied log", () => {
 test("no replica leads before a log is reported", () => {
   expect(leaderOf({ lost: ids(3) }, {})).toBeUndefined();
 });
+
+test.each([
+  ["has deleted", { logStart: offset(10), lastDeleted: { epoch: leaderEpoch(0), endOffset: offset(10) } }],
+  ["has committed", { firstEpochs: [{ epoch: leaderEpoch(0), endOffset: offset(10) }] }],
+])("a replica that %s a member's last record, and has a later epoch, continues the member's log", (_, lineage) => {
+  const member = records({ epoch: 0, end: 10, highWatermark: 10 });
+  const longer = { ...records({ epoch: 2, end: 20, highWatermark: 15 }), ...lineage };
+  expect(leaderInAnyOrder({ lost: ids(1), lossyEpoch: leaderEpoch(3) }, { 1: member, 2: longer })).toBe(2);
+});

@@ -43,8 +43,11 @@ export const continues = (tail: LogTail, { prefix }: { prefix: LogTail }): boole
  * Whether a log is known to contain the last record of another log. If the other log has no records, the log must have
  * none below the other's end, and no committed record.
  */
-export const containsEnd = (tail: LogTail, { of: other }: { of: LogTail }): boolean =>
-  reaches(tail, { epoch: other.lastEpoch, endOffset: other.logEnd });
+export function containsEnd(tail: LogTail, { of: other }: { of: LogTail }): boolean {
+  // An emptied log has nothing to add, and its retention may have had an outdated config.
+  const epochs = hasRecords(tail) ? [...oldEpochsOf(tail), ...epochsOf(tail)] : epochsOf(tail);
+  return reaches(epochs, { epoch: other.lastEpoch, endOffset: other.logEnd });
+}
 
 /**
  * The offset below which a log is known to have, or to have had, the very records that the other log has deleted. Two
@@ -55,8 +58,8 @@ export function provenDeletedEnd(tail: LogTail, { by: other }: { by: LogTail }):
   if (lastDeleted === undefined) return FIRST_OFFSET;
   // Without a high watermark, the last epoch may be that of a damaged end.
   const lastEpochs = tail.highWatermark === undefined ? [] : epochsOf(tail);
-  const known = [prefixBelow(tail.lastDeleted, tail.logStart), ...(tail.firstEpochs ?? []), ...lastEpochs];
-  const ownEnd = known.findLast((own) => own?.epoch === lastDeleted.epoch)?.endOffset ?? FIRST_OFFSET;
+  const ownEnd =
+    [...oldEpochsOf(tail), ...lastEpochs].findLast((own) => own.epoch === lastDeleted.epoch)?.endOffset ?? FIRST_OFFSET;
   return [ownEnd, lastDeleted.endOffset, logStart].reduce(lowerOffset);
 }
 
@@ -66,8 +69,14 @@ export const epochsOf = ({ earlierEpochs = [], lastEpoch, logEnd }: LogTail): Ep
   { epoch: lastEpoch, endOffset: logEnd },
 ];
 
-const reaches = (tail: LogTail, { epoch, endOffset }: EpochEnd): boolean =>
-  epochsOf(tail).some((own) => own.epoch === epoch && own.endOffset >= endOffset);
+/** The leader epochs of the deleted records, and the first of those that end below the high watermark. */
+function oldEpochsOf({ lastDeleted, logStart, firstEpochs = [] }: LogTail): readonly EpochEnd[] {
+  const deleted = prefixBelow(lastDeleted, logStart);
+  return deleted === undefined ? firstEpochs : [deleted, ...firstEpochs];
+}
+
+const reaches = (epochs: readonly EpochEnd[], { epoch, endOffset }: EpochEnd): boolean =>
+  epochs.some((own) => own.epoch === epoch && own.endOffset >= endOffset);
 
 /** Whether a log is known to lack a record below the high watermark of the other log. */
 function lacksCommits(tail: LogTail, { of: other }: { of: LogTail }): boolean {
@@ -81,5 +90,5 @@ function lacksCommits(tail: LogTail, { of: other }: { of: LogTail }): boolean {
   const ownEpoch = committedEpochOf(tail);
   const isUnlisted = ownEpoch === null ? other.highWatermark <= tail.highWatermark : otherEpoch < ownEpoch;
   if (isUnlisted) return false;
-  return !reaches(tail, { epoch: otherEpoch, endOffset: other.highWatermark });
+  return !reaches(epochsOf(tail), { epoch: otherEpoch, endOffset: other.highWatermark });
 }

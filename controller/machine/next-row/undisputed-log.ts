@@ -51,8 +51,13 @@ const epochEndsOf = (log: LogTail): EpochEnd[] => [
 const hasEpochUpTo = (log: LogTail, { epoch, end }: { epoch: number; end: Offset }): boolean =>
   epochEndsOf(log).some((own) => own.epoch === epoch && own.endOffset >= end);
 
-const isPrefix = (log: LogTail, { of: longer }: { of: LogTail }): boolean =>
-  log.logEnd < longer.logEnd && hasEpochUpTo(longer, { epoch: log.lastEpoch, end: log.logEnd });
+function isPrefix({ lastEpoch, logEnd }: LogTail, { of: longer }: { of: LogTail }): boolean {
+  const { lastDeleted, logStart = 0, firstEpochs = [] } = longer;
+  const wasDeleted = lastDeleted?.epoch === lastEpoch && Math.min(lastDeleted.endOffset, logStart) >= logEnd;
+  const isCommitted = firstEpochs.some(({ epoch, endOffset }) => epoch === lastEpoch && endOffset >= logEnd);
+  const isRecent = hasEpochUpTo(longer, { epoch: lastEpoch, end: logEnd });
+  return logEnd < longer.logEnd && (wasDeleted || isCommitted || isRecent);
+}
 
 /** Whether the log has committed a later epoch at an offset where the other has committed an earlier one. */
 const hasReplacedCommits = (log: Marked, { of: other }: { of: Marked }): boolean =>
