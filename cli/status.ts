@@ -13,7 +13,7 @@ import { skipAdviceOf } from "#contract/skip-advice.ts";
 import {
   describeWait,
   END_WAIT_ADVICE,
-  electionScopeOf,
+  advisedPartitionOf,
   endWaitArguments,
   isElectionAdvised,
   mergedWaits,
@@ -271,8 +271,8 @@ function waitLines({ brokers, topics, partitions }: ControllerStatus, data: stri
         row.waitReason !== undefined &&
         isElectionAdvised(row, { reason: row.waitReason, brokers: row.waitingFor ?? [] }, brokerOf),
     }));
-  const scope = electionScopeOf(offline);
-  const advice =
-    scope === null ? [] : [`${END_WAIT_ADVICE}:`, `  ${shellCommand([...endWaitArguments(scope), "--data", data])}`];
+  const advised = advisedPartitionOf(offline);
+  const command = advised && shellCommand([...endWaitArguments(advised), "--data", data]);
+  const advice = command === null ? [] : [`${END_WAIT_ADVICE}:`, `  ${command}`];
   return ["", ...waits.map(describeWait), ...advice];
 }

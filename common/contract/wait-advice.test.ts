@@ -1,16 +1,16 @@
 import { expect, test } from "@jest/globals";
 import { brokerId } from "../base/ids.ts";
 import type { PartitionRow } from "./rows.ts";
-import { electionScopeOf, hasRunningReplica, isElectionAdvised } from "./wait-advice.ts";
+import { advisedPartitionOf, hasRunningReplica, isElectionAdvised } from "./wait-advice.ts";
 
 test.each([
-  [[true, true, true], {}],
-  [[false, true, true], { topic: "b" }],
+  [[true, true, true], { topic: "a", partition: 0 }],
+  [[false, true, true], { topic: "b", partition: 1 }],
   [[false, false, true], { topic: "b", partition: 2 }],
   [[false, false, false], null],
-])("an election is advised only for partitions with a running replica: %j", (running, scope) => {
+])("an election is advised for one partition that has a running replica: %j", (running, advised) => {
   const offline = ["a", "b", "b"].map((topic, partition) => ({ topic, partition, isElectable: running[partition]! }));
-  expect(electionScopeOf(offline)).toEqual(scope);
+  expect(advisedPartitionOf(offline)).toEqual(advised);
 });
 
 test("a running broker that the partition waits for is not a candidate", () => {

@@ -11,9 +11,7 @@ const EXPLANATIONS: Readonly<Record<WaitReason, string>> = {
   UncleanShutdown:
     "the running replicas did not stop cleanly, so logs must be compared; log.comparison.timeout.ms limits the wait",
   PossibleLoss: "the running replicas may have lost records, so the logs of the last in-sync replicas must be compared",
-  OutOfSyncReplicaDown:
-    "the last in-sync replicas may have lost records that another replica has; log.comparison.loss.timeout.ms " +
-    "limits the wait",
+  OutOfSyncReplicaDown: "the last in-sync replicas may have lost records that another replica has",
   ProvenLoss: "a checkpoint shows that the running replicas have lost committed records",
 };
 
@@ -31,7 +29,9 @@ export function mergedWaits(waits: readonly ElectionWait[]): ElectionWait[] {
   });
 }
 
-export const END_WAIT_ADVICE = "To elect the best running replica now and risk losing acknowledged records, run";
+export const END_WAIT_ADVICE =
+  "Start the awaited brokers. If they cannot return, this command elects a running replica of one partition, and can " +
+  "lose acknowledged records";
 
 /** Whether an unclean election has a candidate. A running broker is `awaited` if it cannot read its log. */
 export const hasRunningReplica = (
@@ -54,31 +54,28 @@ export const isElectionAdvised = (row: PartitionRow, wait: ElectionWait, brokerO
   !awaitsRestart(row, wait, brokerOf) &&
   hasRunningReplica(row, (id) => brokerOf(id)?.isFenced === false, wait.brokers);
 
-/** Selects all partitions, those of a topic, or one. */
-export interface ElectionScope {
-  readonly topic?: string | undefined;
-  readonly partition?: number;
+export interface NamedPartition {
+  readonly topic: string;
+  readonly partition: number;
 }
 
 /**
- * The widest scope in which an unclean election succeeds for every offline partition; null if it succeeds for none.
- * The scope does not depend on the order of `offline`, so that a condition's message is stable.
+ * The partition that the advice names; null if an unclean election has no candidate in any. The advice names only one,
+ * so that a copied command risks no others. It is the first by name, so that a condition's message is stable.
  */
-export function electionScopeOf(
-  offline: readonly { topic: string; partition: number; isElectable: boolean }[],
-): ElectionScope | null {
+export function advisedPartitionOf(
+  offline: readonly (NamedPartition & { readonly isElectable: boolean })[],
+): NamedPartition | null {
   const electable = offline.filter(({ isElectable }) => isElectable);
   if (electable.length === 0) return null;
-  if (electable.length === offline.length) return {};
   const { topic, partition } = electable.reduce((first, one) =>
     (one.topic === first.topic ? one.partition < first.partition : one.topic < first.topic) ? one : first,
   );
-  return offline.every((one) => one.isElectable || one.topic !== topic) ? { topic } : { topic, partition };
+  return { topic, partition };
 }
 
-/** The arguments of the `tidemark` command that ends the waits. */
-export const endWaitArguments = ({ topic, partition }: ElectionScope): string[] => [
+/** The arguments of the `tidemark` command that ends a partition's wait. */
+export const endWaitArguments = ({ topic, partition }: NamedPartition): string[] => [
   ...["reassign", "elect", "--unclean"],
-  ...(topic === undefined ? [] : ["--topic", topic]),
-  ...(partition === undefined ? [] : ["--partition", String(partition)]),
+  ...["--topic", topic, "--partition", String(partition)],
 ];

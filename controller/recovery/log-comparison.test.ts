@@ -6,8 +6,8 @@ import { FakeBroker, TestCluster } from "../testing/cluster.ts";
 const LIMITS = { "log.comparison.timeout.ms": "3000", "log.comparison.loss.timeout.ms": "6000" };
 
 /** Broker 3 has left the ISR, and then brokers 1 and 2 have crashed. */
-async function afterOutage(config = {}): Promise<TestCluster> {
-  const cluster = new TestCluster({ config: { ...LIMITS, ...config } });
+async function afterOutage(config = {}, { limits = LIMITS }: { limits?: object } = {}): Promise<TestCluster> {
+  const cluster = new TestCluster({ config: { ...limits, ...config } });
   await cluster.start(0);
   for (const id of [1, 2, 3]) await cluster.join(new FakeBroker(id));
   await cluster.createTopic("t", [[1, 2, 3]], { "min.insync.replicas": "2" });
@@ -78,6 +78,13 @@ test("after a power loss, a replica outside the last ISR is awaited for the long
   expect(waitOf(cluster)).toEqual(["OutOfSyncReplicaDown", [3]]);
   await cluster.pass(1500);
   expect([cluster.row().leader, cluster.controller.status().uncleanElections]).toEqual([1, 1]);
+});
+
+test("by default, a replica outside the last ISR is awaited without a limit after a power loss", async () => {
+  const cluster = await afterOutage({}, { limits: {} });
+  for (const id of [1, 2]) await restart(cluster, id, { bootId: "boot-2" });
+  await cluster.pass(600_000);
+  expect(waitOf(cluster)).toEqual(["OutOfSyncReplicaDown", [3]]);
 });
 
 test.each([

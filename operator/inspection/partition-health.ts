@@ -8,7 +8,7 @@ import { rangesOnlyOn, unreadableRanges } from "#contract/partition-damage.ts";
 import { awaitsComparison, isUncompared } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { skipAdviceOf } from "#contract/skip-advice.ts";
-import { electionScopeOf, isElectionAdvised, mergedWaits } from "#contract/wait-advice.ts";
+import { advisedPartitionOf, isElectionAdvised, mergedWaits } from "#contract/wait-advice.ts";
 import type { ControllerView } from "../../controller/view.ts";
 import type { PartitionHealth, Tally } from "../ports/cluster-overview.ts";
 
@@ -131,7 +131,7 @@ export function* problemsOf(
 function* electionAdviceOf(
   offline: readonly PartitionRow[],
   view: ControllerView,
-): Generator<void, Pick<PartitionHealth, "waits" | "electionScope">> {
+): Generator<void, Pick<PartitionHealth, "waits" | "advisedPartition">> {
   const awaited = new Map<WaitReason, Set<BrokerId>>();
   const partitions = yield* mapInSteps(offline, (row) => {
     const wait = view.waitOf(row);
@@ -140,7 +140,7 @@ function* electionAdviceOf(
     return { topic, partition: row.partition, isElectable: isElectionAdvised(row, wait, view.broker) };
   });
   const waits = Array.from(awaited, ([reason, brokers]) => ({ reason, brokers: [...brokers] }));
-  return { waits: mergedWaits(waits), electionScope: electionScopeOf(partitions) };
+  return { waits: mergedWaits(waits), advisedPartition: advisedPartitionOf(partitions) };
 }
 
 /** In alphabetical order, so that a message does not change with the order of commits. */

@@ -14,7 +14,7 @@ import type { TopicRow } from "#contract/rows.ts";
 import type { SkipAdvice } from "#contract/skip-advice.ts";
 import type { StalledMoves } from "#contract/stalled-moves.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
-import type { ElectionScope } from "#contract/wait-advice.ts";
+import type { NamedPartition } from "#contract/wait-advice.ts";
 
 /** Some partitions: how many, and the first few for a message. */
 export interface Tally {
@@ -29,8 +29,8 @@ export interface PartitionHealth {
   readonly offline: Tally;
   /** What the offline partitions wait for, by reason. */
   readonly waits: readonly ElectionWait[];
-  /** Where an unclean election would succeed; null if nowhere. */
-  readonly electionScope: ElectionScope | null;
+  /** An offline partition in which an unclean election would succeed; null if there is none. */
+  readonly advisedPartition: NamedPartition | null;
   /** The leader does not serve until it has compared its log with the object store (`awaitsStore`). */
   readonly awaitingStore: Tally;
   /** The leader does not serve until it has loaded a restore point (`awaitsRestore`). */
@@ -288,7 +288,7 @@ export const NO_PARTITIONS: PartitionHealth = {
   failed: NO_TALLY,
   noIntactCopy: NO_TALLY,
   damagedOn: [],
-  electionScope: null,
+  advisedPartition: null,
   firstLoss: null,
   reassigning: 0,
   stalls: [],

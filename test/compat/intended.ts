@@ -4,7 +4,13 @@ import type { Intended } from "./surface.ts";
  * Changes of what was released that were meant. `name` and `what` are the line that `make compat` prints, cut after the
  * name; `reason` says why the change benefits users of the old behaviour. An outdated entry also fails.
  */
-export const intended: readonly Intended[] = [];
+export const intended: readonly Intended[] = [
+  {
+    name: "broker config log.comparison.loss.timeout.ms default",
+    what: "was 300000, is -1",
+    reason: "The expired wait lost acknowledged records that an absent broker had on its disk.",
+  },
+];
 
 /** A released behaviour that was a wrong result or is no longer supported, and that `make compat` cannot see. */
 export interface Corrected {
@@ -20,6 +26,11 @@ export const corrected: readonly Corrected[] = [
     title: "The npm package and a clone need Node 26 or later",
     reason: "Older versions ran brokers without sendfile and syncfs, or downloaded another Node at run time.",
     test: "package/check.ts",
+  },
+  {
+    title: "After a power loss, an unsynced partition waits for all its replicas without a limit",
+    reason: "The expired wait lost acknowledged records that an absent broker had on its disk.",
+    test: "controller/recovery/log-comparison.test.ts",
   },
   {
     title: "The topic of a deleted Topic is deleted after 24 hours",

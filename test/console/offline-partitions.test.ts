@@ -31,7 +31,7 @@ test("status and the console name the awaited broker, and the command that they 
   const page = await browser.open(await site.console(), { path: "topics" });
   await page.getByRole("link", { name: "t", exact: true }).click();
   await expectText(page, explanation);
-  await expectText(page, "tidemark reassign elect --unclean --topic t");
+  await expectText(page, "tidemark reassign elect --unclean --topic t --partition 0");
   await inspect(page, "offline-topic");
   const { out } = await site.told("status");
   expect(out).toContain(explanation);

@@ -173,8 +173,10 @@ export const incidents: readonly Incident[] = [
       }
     },
     staysReady: false,
-    conditions: [/^Cluster shop Ready=False PartitionsOffline: .*elect --unclean --topic pairs --cluster/m],
-    status: [/^logs .* 1 offline/m, /elect --unclean --topic pairs --data/],
+    conditions: [
+      /^Cluster shop Ready=False PartitionsOffline: .*elect --unclean --topic pairs --partition \d+ --cluster/m,
+    ],
+    status: [/^logs .* 1 offline/m, /elect --unclean --topic pairs --partition \d+ --data/],
     alerts: [...BROKER_DOWN_ALERTS, "TidemarkPartitionsOffline"],
     alertsInMinutes: 7,
     mitigations: [/reassign elect/],

@@ -26,7 +26,7 @@ groups:
           severity: critical
         annotations:
           summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: {{ $value }} partitions have no leader'
-          description: 'Clients cannot produce to or consume from these partitions until a replica with all committed records returns.'
+          description: 'Start the brokers that the condition Ready of the Cluster names. Until then, clients cannot use these partitions. If the brokers cannot return, that condition has the command that elects a leader for one partition, which can lose acknowledged records.'
           runbook_url: RUNBOOKS/tidemark-partitions-offline.md
       - alert: TidemarkPartitionsStalled
         # Only the brokers' metrics are used, because the operator may be down.

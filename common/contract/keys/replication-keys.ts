@@ -45,11 +45,11 @@ export const replicationKeys: ConfigKeyDrafts = {
   },
   "log.comparison.loss.timeout.ms": {
     type: "long",
-    defaultValue: "300000",
+    defaultValue: "-1",
     least: -1,
     doc:
       "How long an election waits for replicas outside the last ISR if all last in-sync replicas may have lost " +
-      "records, as after a power loss. -1: no limit.",
+      "records, as after a power loss. An expired wait can lose acknowledged records. -1: no limit.",
   },
   "log.comparison.timeout.ms": {
     type: "long",

@@ -11,7 +11,7 @@ import type { Permit, PermittedElection } from "./ledger.ts";
 /** The documented defaults. The oracle does not take them from the product. */
 const DEFAULT_WAITS_MS = {
   "log.comparison.timeout.ms": 30_000,
-  "log.comparison.loss.timeout.ms": 300_000,
+  "log.comparison.loss.timeout.ms": -1,
   "unclean.recovery.timeout.ms": -1,
 };
 
@@ -96,8 +96,8 @@ export class ElectionPermits {
   }
 
   /** The wait for an eligible replica is timed from the answer of a last member that has lost only its page cache. */
-  #hasRebootWaitExpired({ lost, incomplete = [] }: PartitionRow, answers: readonly Answer[]): boolean {
-    const rebooted: readonly number[] = lost.filter((broker) => !incomplete.includes(broker));
+  #hasRebootWaitExpired({ lost, incomplete = [], torn = [] }: PartitionRow, answers: readonly Answer[]): boolean {
+    const rebooted: readonly number[] = [...lost.filter((broker) => !incomplete.includes(broker)), ...torn];
     return answers
       .filter(({ broker, isUnreadable, isEmptied }) => rebooted.includes(broker) && !isUnreadable && !isEmptied)
       .some(({ atMs }) => this.#hasPassed("unclean.recovery.timeout.ms", atMs));

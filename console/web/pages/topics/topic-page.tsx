@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { shellCommand } from "#base/shell-command.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
-import { END_WAIT_ADVICE, electionScopeOf, endWaitArguments } from "#contract/wait-advice.ts";
+import { END_WAIT_ADVICE, advisedPartitionOf, endWaitArguments } from "#contract/wait-advice.ts";
 import type { ClusterState, TopicState } from "../../../api/cluster-state.ts";
 import { exact } from "../../../api/format.ts";
 import { missingAcl } from "../../../api/missing-acl.ts";
@@ -83,16 +83,13 @@ function TopicFacts({ topic }: { topic: TopicState }): VNode {
 
 function WaitNotice({ topic, state }: { topic: TopicState; state: ClusterState }): VNode {
   const isUp = (broker: number): boolean => state.brokers.some(({ id, isAlive }) => id === broker && isAlive);
-  const scope = electionScopeOf(
+  const advised = advisedPartitionOf(
     topic.partitions.flatMap(({ leader, replicas }, partition) =>
       leader < 0 ? { topic: topic.name, partition, isElectable: replicas.some(isUp) } : [],
     ),
   );
-  if (scope === null || topic.isAwaitingRestart) return <Notice tone="bad">{topic.wait}</Notice>;
-  const command = shellCommand([
-    ...endWaitArguments({ topic: topic.name, ...scope }),
-    ...currentSession().commandOptions,
-  ]);
+  if (advised === null || topic.isAwaitingRestart) return <Notice tone="bad">{topic.wait}</Notice>;
+  const command = shellCommand([...endWaitArguments(advised), ...currentSession().commandOptions]);
   return (
     <Notice tone="bad">
       <p>
