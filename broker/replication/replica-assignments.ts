@@ -89,7 +89,7 @@ export class ReplicaAssignments {
         this.#directories.setAside(replica, "the partition is no longer assigned to this broker");
       return;
     }
-    if (replica !== undefined) noteReturn(replica, row, this.#host.me);
+    if (replica !== undefined) noteReturn(replica, row, this.#host);
     if (replica !== undefined) return this.#applyRow(replica, row);
     const topic = this.#host.cluster.topic(topicId)?.name;
     if (topic === undefined) return;

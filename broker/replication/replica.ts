@@ -504,7 +504,9 @@ export class Replica implements LogListener {
     if (leadership !== null) {
       leadership.tick();
       this.#reportIfSynced();
-      isSettled = leadership.isSettled && this.row.synced === mustSync(this.#config);
+      // The controller sets `synced` only once the ELR is empty, and that row schedules a tick.
+      const awaitsElr = !this.row.synced && this.row.elr.length > 0;
+      isSettled = leadership.isSettled && (awaitsElr || this.row.synced === mustSync(this.#config));
     } else if (following !== null) {
       if (following.hasOtherSync) following.ackSoon?.();
       isSettled = following.isSettled;

@@ -2,6 +2,7 @@ import type { BrokerId, LeaderEpoch } from "#base/ids.ts";
 import type { LogTail } from "#contract/log-tail.ts";
 import { pendingCheckOf } from "#contract/loss-check.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import type { RecordKeeper } from "./follower/record-keeper.ts";
 import { epochBefore } from "./leader-epochs.ts";
 import type { Replica } from "./replica.ts";
 
@@ -11,14 +12,23 @@ import type { Replica } from "./replica.ts";
  */
 const returnedLogs = new WeakMap<Replica, { readonly leaderEpoch: LeaderEpoch; readonly tail: LogTail }>();
 
+interface ReturningBroker {
+  readonly me: BrokerId;
+  readonly keeper: RecordKeeper;
+}
+
 /** Must precede `replica.applyRow(row)`. Not for a log that was created or reopened for this row. */
-export function noteReturn(replica: Replica, row: PartitionRow, me: BrokerId): void {
+export function noteReturn(replica: Replica, row: PartitionRow, { me, keeper }: ReturningBroker): void {
   const check = pendingCheckOf(row);
   if (check === null || replica.leaderEpoch >= check.leaderEpoch) return;
   const { log, missingEnd, damageReport } = replica;
   const isIntact = missingEnd === undefined && damageReport.failure === undefined && log.damage.ranges.length === 0;
   if (!isIntact || !check.awaited.some(({ broker }) => broker === me)) return;
-  const tail = { lastEpoch: epochBefore(log, log.logEnd), logEnd: log.logEnd };
+  const tail = {
+    lastEpoch: epochBefore(log, log.logEnd),
+    logEnd: log.logEnd,
+    strandedEnd: keeper.pending.endOf(replica),
+  };
   returnedLogs.set(replica, { leaderEpoch: check.leaderEpoch, tail });
 }
 

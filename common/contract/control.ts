@@ -83,6 +83,11 @@ export interface Registration extends Able {
    * Partitions that have lost more than an incomplete last write, or that end below their checkpointed high watermark.
    */
   readonly damaged: readonly PartitionName[];
+  /**
+   * Those of `damaged` for which every reason is a tear: a write that a power loss interrupted before its fsync had
+   * completed (docs/adr/0008). Absent if there are none, and from brokers of 0.7.0.
+   */
+  readonly torn?: readonly PartitionName[];
   /** The newest metadata that this broker has received, which it keeps on disk; null when it has none. */
   readonly metadataVersion: MetadataVersion | null;
   /** `Registered.writer` of that metadata. Absent: the broker needs a snapshot. */

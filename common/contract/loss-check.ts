@@ -32,6 +32,8 @@ export interface AwaitedReplica {
   readonly broker: BrokerId;
   /** The first process that has registered since the election. Absent: none has. */
   readonly brokerEpoch?: BrokerEpoch | undefined;
+  /** The replica was in the ELR of a synced partition at the election, so it loses no committed record in a reboot. */
+  readonly isSynced?: true | undefined;
 }
 
 export const possibleLoss = (leaderEpoch: LeaderEpoch): LossCheck => ({ leaderEpoch, result: "possible" });

@@ -92,6 +92,10 @@ export function eligibilityOf(row: PartitionRow, broker: BrokerId): Eligibility 
 export const isUncompared = (row: PartitionRow, broker: BrokerId): boolean =>
   broker !== row.leader && row.uncompared?.includes(broker) === true;
 
+/** An uncompared replica whose last write is torn. Damage to its last acknowledged records would look the same. */
+export const isTorn = (row: PartitionRow, broker: BrokerId): boolean =>
+  isUncompared(row, broker) && row.torn?.includes(broker) === true;
+
 /** The second doubt: the replica may lack records of any age, and not only those of its page cache. */
 export const isIncomplete = (row: PartitionRow, broker: BrokerId): boolean => row.incomplete?.includes(broker) === true;
 

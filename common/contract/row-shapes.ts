@@ -164,7 +164,7 @@ const pendingLossCheck = object({
     highWatermark: optional(whole(0)),
     earlierEpochs: optional(list(object({ epoch: whole(-1), endOffset: whole(0) }))),
   }),
-  awaited: list(object({ broker: whole(0), brokerEpoch: optional(whole(0)) })),
+  awaited: list(object({ broker: whole(0), brokerEpoch: optional(whole(0)), isSynced: mark })),
 });
 const anyLossCheck = object({ leaderEpoch: whole(0), result: text });
 const lossCheck: Check = (value) =>
@@ -178,6 +178,7 @@ export const partitionFaults = {
   lossCheck: optional(lossCheck),
   incomplete: optional(brokerIds),
   uncompared: optional(brokerIds),
+  torn: optional(brokerIds),
   missingEnd: optional(whole(0)),
   missedDeletion: optional(object({ leaderEpoch: whole(0), logStart: whole(0) })),
   moveCause: optional(text),

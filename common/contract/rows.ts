@@ -79,13 +79,15 @@ export interface PartitionRow {
    * until a leader or the controller has compared their logs. Absent: none.
    */
   readonly uncompared?: readonly BrokerId[] | undefined;
+  /** The `uncompared` replicas of a synced partition whose last write was torn by a power loss. Absent: none. */
+  readonly torn?: readonly BrokerId[] | undefined;
   /** While offline: a high watermark that no log reaches among the replicas that have responded. Absent: none. */
   readonly missingEnd?: Offset | undefined;
   /** The leader of this epoch has missed a deletion of records, and advances its log start before it serves. */
   readonly missedDeletion?: { readonly leaderEpoch: LeaderEpoch; readonly logStart: Offset } | undefined;
   /** The effective `min.insync.replicas`, at most the size of the target assignment (controller/machine/min-isr.ts). */
   readonly minIsr: number;
-  /** `flush.messages=1` applies, and every ISR member has synced its whole log. */
+  /** `flush.messages=1` applies, and every member of the ISR and ELR has synced the committed records. */
   readonly synced: boolean;
   /** The replicas that have reported damage. Absent: none. */
   readonly damaged?: readonly DamagedReplica[] | undefined;

@@ -1,6 +1,6 @@
 import type { BrokerEpoch } from "#base/ids.ts";
 import { can, RECORDS_INCARNATION } from "#contract/abilities.ts";
-import type { Predecessor, Registration } from "#contract/control.ts";
+import type { PartitionName, Predecessor, Registration } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "./changes.ts";
 import { type BrokerRecord, UNKNOWN_STORAGE } from "./state.ts";
@@ -16,17 +16,24 @@ export type Remainder = "whole" | "notWhole" | "gone";
 /**
  * Assesses one partition of a broker that registers with a new incarnation. The replica is whole (it has every
  * acknowledged record) after a clean shutdown, or if the page cache survived: same kernel, same mount, no failed write.
- * A `synced` partition also survives the loss of the page cache. A log that recovery found damaged is never whole.
+ * A `synced` partition also survives the loss of the page cache, and a tear. A log with other damage is never whole.
  * Neither is a log in a directory that does not name the registered process: that directory is an older copy.
  */
 export function remainderOf(record: BrokerRecord, registration: Registration, row: PartitionRow): Remainder {
   const hasKnownStorage = record.storageId !== UNKNOWN_STORAGE;
   if (hasKnownStorage && registration.storageId !== record.storageId) return "gone";
-  if (reportsDamage(registration, row)) return "notWhole";
+  if (reportsDamage(registration, row) && !hasTear(record, registration, row)) return "notWhole";
   if (hasStoppedCleanly(record, registration)) return "whole";
   if (registration.hasIoErrorMark || isOlderCopy(record, registration)) return "notWhole";
   return hasPageCache(record, registration) || row.synced ? "whole" : "notWhole";
 }
+
+/** Whether a power loss has only torn a write of a synced replica, which acknowledges no write before it is synced. */
+export const hasTear = (record: BrokerRecord, registration: Registration, row: PartitionRow): boolean =>
+  row.synced &&
+  lists(registration.torn ?? [], row) &&
+  !hasStoppedCleanly(record, registration) &&
+  !hasPageCache(record, registration);
 
 /** Whether a restarted replica may lack records that the loss of its page cache does not explain. */
 export function hasDiskDamage(record: BrokerRecord, registration: Registration, row: PartitionRow): boolean {
@@ -39,8 +46,10 @@ export function hasDiskDamage(record: BrokerRecord, registration: Registration, 
 export const hasStoppedCleanly = (record: BrokerRecord, { cleanStopOf }: Registration): boolean =>
   cleanStopOf === record.incarnation;
 
-const reportsDamage = ({ damaged }: Registration, row: PartitionRow): boolean =>
-  damaged.some(({ topicId, partition }) => topicId === row.topicId && partition === row.partition);
+const reportsDamage = ({ damaged }: Registration, row: PartitionRow): boolean => lists(damaged, row);
+
+const lists = (partitions: readonly PartitionName[], row: PartitionRow): boolean =>
+  partitions.some(({ topicId, partition }) => topicId === row.topicId && partition === row.partition);
 
 export function hasPageCache(record: BrokerRecord, registration: Registration): boolean {
   const predecessor = registration.predecessors.find((one) => isProcessOf(record, one));

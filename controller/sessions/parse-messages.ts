@@ -259,6 +259,7 @@ const messages: ChecksByTag<ToController, "type"> = {
     predecessors: optional(list(object({ incarnation: nullable(text), hasPageCache: optional(flag) }))),
     hasIoErrorMark: flag,
     damaged: list(object(partitionName)),
+    torn: optional(list(object(partitionName))),
     metadataVersion: nullable(metadataVersion),
     metadataWriter: optional(text),
     unverifiedMetadataVersion: optional(metadataVersion),

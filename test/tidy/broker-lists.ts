@@ -2,7 +2,7 @@ import { SHIPPED } from "./checks.ts";
 import { lineAt, type SourceFile, stripped } from "./source.ts";
 
 /** The lists of brokers in a PartitionRow that Kafka does not have. */
-const LIST = "(removed|surplus|lost|incomplete|uncompared|declaredLost)";
+const LIST = "(removed|surplus|lost|incomplete|uncompared|torn|declaredLost)";
 
 /** The model of replica standings, and the codec that reads the lists by name. */
 const OWNERS = [
@@ -12,7 +12,7 @@ const OWNERS = [
 ];
 
 /** The check does not know types, so it rejects every property of such a name, except on these variables. */
-const OTHER_OBJECTS = "request|proposal|restore|restorable|volumes";
+const OTHER_OBJECTS = "request|proposal|registration|restore|restorable|volumes";
 
 const READS = [
   new RegExp(String.raw`\.(?<!\.\.|\b(?:${OTHER_OBJECTS})[!?]?\.)${LIST}\b(?!\()`, "g"),

@@ -1,5 +1,6 @@
 import { type BrokerEpoch, brokerEpoch } from "#base/ids.ts";
 import { CONTRACT_VERSION, type Registration } from "#contract/control.ts";
+import { pendingCheckOf } from "#contract/loss-check.ts";
 import { INTACT } from "#contract/partition-damage.ts";
 import { brokersWithCopies, hasAckedAllCommits } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -14,8 +15,8 @@ import { checkAfterReturn } from "../log-comparison/loss-check.ts";
 import type { Election, Intent } from "../next-row/intent.ts";
 import { rowChanges } from "../next-row/next-row.ts";
 import { isOldBroker, OLDEST_RELEASE } from "../old-brokers.ts";
-import { hasDiskDamage, hasStoppedCleanly, registrationCommits, remainderOf } from "../restart.ts";
-import { withIncomplete, withUncompared } from "../standing/transitions.ts";
+import { hasDiskDamage, hasStoppedCleanly, hasTear, registrationCommits, remainderOf } from "../restart.ts";
+import { withIncomplete, withTorn, withUncompared } from "../standing/transitions.ts";
 import { partitionsWhere, type BrokerRecord, type State, UNKNOWN_STORAGE } from "../state.ts";
 import { successorsOf } from "../successors.ts";
 import { recordedStore } from "../tiering/broker-store.ts";
@@ -113,9 +114,10 @@ function checksAfterReconnection(state: State, { id: broker, epoch: brokerEpoch 
 
 function checkAfterRestart(state: State, { row, known, registration }: Restart): PartitionRow["lossCheck"] {
   if (row.lossCheck === undefined) return undefined;
-  // `synced` describes the current ISR, so it says nothing about the page cache of a replica that was absent.
+  // The row's `synced` describes its current members. The check remembers whether the absent replica had synced.
+  const synced = pendingCheckOf(row)?.awaited.find(({ broker }) => broker === known.id)?.isSynced === true;
   const isIntact =
-    known.storageId !== UNKNOWN_STORAGE && remainderOf(known, registration, { ...row, synced: false }) === "whole";
+    known.storageId !== UNKNOWN_STORAGE && remainderOf(known, registration, { ...row, synced }) === "whole";
   return checkAfterReturn(state, row, { broker: known.id, brokerEpoch: brokerEpoch(state.nextBrokerEpoch), isIntact });
 }
 
@@ -165,7 +167,8 @@ function intentAfterRestart({ row, known, registration }: Restart, election: Ele
   }
   if (!hasStoppedCleanly(known, registration) && brokersWithCopies(row).length > 1) {
     // The replica stays in the ISR or ELR, but leads only after its log was compared.
-    const draft = withUncompared(row, broker);
+    const uncompared = withUncompared(row, broker);
+    const draft = hasTear(known, registration, row) ? withTorn(uncompared, broker) : uncompared;
     return row.leader === broker ? { draft, deposesLeader: true, membership: { isr: row.isr }, election } : { draft };
   }
   // The previous process may have appended records that no other replica has.

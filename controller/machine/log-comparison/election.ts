@@ -2,7 +2,7 @@ import { type BrokerId, FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffse
 import { leaderDeletedEnd } from "#base/log-prefix.ts";
 import { anyLossBefore, bothLosses, type KnownLoss, lossOf } from "#contract/known-loss.ts";
 import { committedEpochOf } from "#contract/log-tail.ts";
-import { isLastMember, lastKnownElrOf } from "#contract/replica-standing.ts";
+import { isLastMember } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ReplicaEnd } from "../events.ts";
 import { nextLeaderEpoch } from "../next-row/epochs.ts";
@@ -83,7 +83,9 @@ function afterCrash(state: State, findings: Findings, { leader, equal, short }: 
 function afterLoss({ row, ends }: Findings, { leader, equal }: Winner): PartitionRow {
   const led = { ...withoutLastMembers(row), isr: [leader], synced: false };
   if (row.minIsr === 1) return led;
-  const others = lastKnownElrOf(row).filter((id) => id !== leader && ends.some(({ broker }) => broker === id));
+  const others = row.replicas.filter(
+    (id) => isLastMember(row, id) && id !== leader && ends.some(({ broker }) => broker === id),
+  );
   return withComparedMembers(led, {
     equal: others.filter((broker) => equal.includes(broker)),
     different: isLastIsrKnown(row) ? others.filter((broker) => !equal.includes(broker)) : [],

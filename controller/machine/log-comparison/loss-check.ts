@@ -2,11 +2,11 @@ import type { BrokerEpoch, BrokerId, ControllerEpoch, LeaderEpoch } from "#base/
 import { contentOf, type LogTail } from "#contract/log-tail.ts";
 import { type LossCheck, lossResultOf, pendingCheckOf, possibleLoss } from "#contract/loss-check.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
-import { comparedReplicas, suspectedLossOf } from "#contract/replica-standing.ts";
+import { comparedReplicas, isEligible, suspectedLossOf } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ReplicaEnd } from "../events.ts";
 import { isAlive, type State } from "../state.ts";
-import { type Findings, omitsStrandedBatches } from "./findings.ts";
+import type { Findings } from "./findings.ts";
 import { containsEnd } from "./log-order.ts";
 
 /* The transitions of a row's `lossCheck` (docs/adr/0043). Every doubt ends a check with the result `possible`. */
@@ -28,7 +28,7 @@ export function checkOfElection(
     absent.length > 0 &&
     absent.every(isWitness) &&
     !isDamaged(row, broker) &&
-    !omitsStrandedBatches(findings) &&
+    !ends.some((end) => hasStrandedBeyond(end, { elected: best })) &&
     highWatermark !== undefined &&
     row.awaitsRestore !== true &&
     !hasEarlierLoss;
@@ -38,7 +38,7 @@ export function checkOfElection(
     result: "pending",
     controllerEpoch: state.version.controllerEpoch,
     elected: { lastEpoch, logEnd, highWatermark, ...(earlierEpochs === undefined ? {} : { earlierEpochs }) },
-    awaited: absent.map((id) => ({ broker: id })),
+    awaited: absent.map((id) => ({ broker: id, ...(row.synced && isEligible(row, id) ? { isSynced: true } : {}) })),
   };
 }
 
@@ -68,7 +68,7 @@ export function checkAfterReturn(
   const isFirst = (entry.brokerEpoch ?? brokerEpoch) === brokerEpoch;
   if (!isFirst || !isIntact || !isMaintained(state, check)) return possibleLoss(check.leaderEpoch);
   if (entry.brokerEpoch !== undefined) return check;
-  return { ...check, awaited: check.awaited.map((one) => (one === entry ? { broker, brokerEpoch } : one)) };
+  return { ...check, awaited: check.awaited.map((one) => (one === entry ? { ...entry, brokerEpoch } : one)) };
 }
 
 /** @param returned  the log with which the process has returned; null if the broker does not vouch for it. */
@@ -93,5 +93,10 @@ export function checkAfterReport(
 /** Whether a log is a prefix of the elected log. One that lacks committed records proves nothing. */
 function confirms(returned: LogTail, { elected }: { elected: LogTail }): boolean {
   if (returned.logEnd < (elected.highWatermark ?? elected.logEnd)) return false;
+  if (hasStrandedBeyond(returned, { elected })) return false;
   return contentOf(returned) === "empty" || containsEnd(elected, { of: returned });
 }
+
+/** Batches after a gap may be committed, and their replica sets them aside if the elected log lacks them. */
+const hasStrandedBeyond = ({ strandedEnd }: LogTail, { elected }: { elected: LogTail }): boolean =>
+  (strandedEnd ?? 0) > elected.logEnd;

@@ -1,5 +1,5 @@
 import { type BrokerId, NO_BROKER } from "#base/ids.ts";
-import { isDeclaredLost, isEligible, isSurplus, isUncompared } from "#contract/replica-standing.ts";
+import { isDeclaredLost, isEligible, isSurplus, isTorn, isUncompared } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { moveThrottleOf } from "#contract/throttles.ts";
 import { damageOfReplicas } from "../damage.ts";
@@ -37,12 +37,15 @@ function withCurrentMove(row: PartitionRow): PartitionRow {
 
 /** Omits the fields of log comparison that do not apply to the row's leader and members. */
 function withCurrentComparison(row: PartitionRow): PartitionRow {
-  if (!("uncompared" in row || "missingEnd" in row || "missedDeletion" in row || "knownLoss" in row)) return row;
-  const { uncompared: _, missingEnd, missedDeletion, knownLoss, ...rest } = row;
+  const hasDoubt = "uncompared" in row || "torn" in row;
+  if (!(hasDoubt || "missingEnd" in row || "missedDeletion" in row || "knownLoss" in row)) return row;
+  const { uncompared: _, torn: _torn, missingEnd, missedDeletion, knownLoss, ...rest } = row;
   const uncompared = row.replicas.filter((broker) => isEligible(row, broker) && isUncompared(row, broker));
+  const torn = uncompared.filter((broker) => isTorn(row, broker));
   return {
     ...rest,
     ...(uncompared.length === 0 ? {} : { uncompared }),
+    ...(torn.length === 0 ? {} : { torn }),
     ...(missingEnd === undefined || row.leader !== NO_BROKER ? {} : { missingEnd }),
     // The draft still has the old leader epoch, while an election's `missedDeletion` already has the new one.
     ...(missedDeletion !== undefined && missedDeletion.leaderEpoch >= row.leaderEpoch ? { missedDeletion } : {}),

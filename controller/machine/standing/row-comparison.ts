@@ -31,6 +31,7 @@ const COMPARISONS: Comparisons = {
   lost: areSameBrokers,
   declaredLost: areSameBrokers,
   uncompared: areSameBrokers,
+  torn: areSameBrokers,
   incomplete: areSameBrokers,
   replicas: areSameBrokers,
   adding: areSameBrokers,

@@ -120,6 +120,12 @@ export const withUncompared = (row: PartitionRow, broker: BrokerId): PartitionRo
   uncompared: [...(row.uncompared ?? []), broker],
 });
 
+/** An uncompared replica has found a torn write at its log end. It stays torn while it is uncompared. */
+export const withTorn = (row: PartitionRow, broker: BrokerId): PartitionRow => ({
+  ...row,
+  torn: [...(row.torn ?? []), broker],
+});
+
 /** A leader or the controller has found every committed record in these logs. */
 export const withCompared = (row: PartitionRow, brokers: Brokers): PartitionRow => ({
   ...row,

@@ -380,6 +380,7 @@ export class Scenario {
       cleanStopOf: words.value("clean") === undefined ? null : (`${id}${words.value("clean")}` as Incarnation),
       hasIoErrorMark: words.has("ioerror"),
       damaged: damaged === undefined ? [] : [this.#find(damaged)],
+      ...(words.has("torn") ? { torn: [this.#find(damaged!)] } : {}),
     });
     const known = this.#state.brokers.get(registration.brokerId);
     return { ...registration, predecessors: predecessorsOf(registration, known === undefined ? [] : [known]) };
@@ -474,8 +475,9 @@ const rangesOf = (text: string | undefined) =>
     return { from: offset(Number(first)), to: offset(Number(last) + 1) };
   });
 
-const compared = ({ uncompared, missingEnd, missedDeletion }: PartitionRow): string =>
+const compared = ({ uncompared, torn, missingEnd, missedDeletion }: PartitionRow): string =>
   (uncompared === undefined ? "" : ` uncompared ${shown(uncompared)}`) +
+  (torn === undefined ? "" : ` torn ${shown(torn)}`) +
   (missingEnd === undefined ? "" : ` missing below ${missingEnd}`) +
   (missedDeletion === undefined ? "" : ` starts at ${missedDeletion.logStart}`);
 

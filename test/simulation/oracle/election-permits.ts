@@ -103,9 +103,11 @@ export class ElectionPermits {
       .some(({ atMs }) => this.#hasPassed("unclean.recovery.timeout.ms", atMs));
   }
 
-  #hasWaitExpired({ isr, elr, lost }: PartitionRow, answers: readonly Answer[]): boolean {
+  #hasWaitExpired({ isr, elr, lost, torn = [] }: PartitionRow, answers: readonly Answer[]): boolean {
     const members: readonly number[] = [...isr, ...elr, ...lost];
     const candidates = answers.filter(({ broker }) => members.includes(broker));
+    const isTornAlone = members.length > 1 && torn.some((id) => candidates.every(({ broker }) => broker === id));
+    if (isTornAlone) return false;
     const hasWaited = (key: keyof typeof DEFAULT_WAITS_MS): boolean =>
       candidates.some(({ atMs }) => this.#hasPassed(key, atMs));
     if (candidates.some(({ hasKeptWrites }) => hasKeptWrites) && hasWaited("log.comparison.timeout.ms")) return true;
