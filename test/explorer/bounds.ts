@@ -11,7 +11,14 @@ export type Outage = "stop" | "crash" | "powerLoss" | "diskLoss";
  */
 export const FAULTS = ["stop", "crash", "powerLoss", "diskLoss", "gap", "lostEnd", "damage", "lag", "delay"] as const;
 
-export type Fault = (typeof FAULTS)[number];
+/**
+ * Power losses after which recovery finds a tear. They need `isFlushed`. Intact records may follow the tear.
+ * - `tornTail`: only a write that was not acknowledged is lost.
+ * - `damagedTail`: damage takes any end of the log, and looks like a tear unless a checkpoint shows the loss.
+ */
+export const TEARS = ["tornTail", "damagedTail"] as const;
+
+export type Fault = (typeof FAULTS)[number] | (typeof TEARS)[number];
 
 /** How often each kind of step may occur in one history. Omitted: never. */
 export interface Budget {
@@ -98,6 +105,7 @@ export const SMALL = {
   },
   gaps: { ...PAIR, minIsr: 2, faults: ["powerLoss", "gap"], budget: { writes: 2, faults: 2, endedWaits: 1 } },
   flushed: { ...PAIR, minIsr: 2, isFlushed: true, faults: ["powerLoss", "diskLoss"], budget: { writes: 2, faults: 2 } },
+  tears: { ...PAIR, minIsr: 1, isFlushed: true, faults: TEARS, budget: { writes: 2, faults: 2, endedWaits: 1 } },
   damage: {
     ...PAIR,
     minIsr: 1,
@@ -125,8 +133,13 @@ export const SMALL = {
   },
 } as const satisfies Record<string, Bounds>;
 
+const TORN = { isFlushed: true, faults: TEARS } as const;
+
 /** The searches of `make nightly`. */
 export const LARGE = {
+  "pair-tears": { ...PAIR, ...TORN, minIsr: 2, budget: { writes: 2, faults: 2, endedWaits: 1 } },
+  "three-tears-1": { ...THREE, ...TORN, minIsr: 1, budget: { writes: 1, faults: 3, endedWaits: 1 } },
+  "three-tears-2": { ...THREE, ...TORN, budget: { writes: 1, faults: 3, endedWaits: 1 } },
   "three-outages": { ...THREE, faults: ["crash", "powerLoss", "lag"], budget: { writes: 1, faults: 3, endedWaits: 1 } },
   "three-lost-ends": { ...THREE, faults: ["crash", "lostEnd"], budget: { writes: 1, faults: 3, endedWaits: 1 } },
   "three-delays": { ...THREE, faults: ["delay", "lag", "diskLoss"], budget: { writes: 1, faults: 3 } },

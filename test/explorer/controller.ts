@@ -1,6 +1,7 @@
 import { type BrokerEpoch, type BrokerId, brokerId, partitionEpoch, partitionIndex, type TopicId } from "#base/ids.ts";
 import type { PartitionName, Registration } from "#contract/control.ts";
 import { REASSIGN_AFTER_KEY } from "#contract/healing.ts";
+import type { LossCheck } from "#contract/loss-check.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { apply } from "../../controller/machine/apply.ts";
 import { decide } from "../../controller/machine/decide.ts";
@@ -86,11 +87,13 @@ export class Controller {
   readonly states: ControllerState[] = [];
   readonly rows: PartitionRow[] = [];
   readonly #initial: State;
+  readonly #isFlushed: boolean;
   readonly #stateIndexes = new Map<string, number>();
   readonly #rowIndexes = new Map<string, number>();
 
   constructor(bounds: Bounds) {
     this.#initial = initialState(bounds);
+    this.#isFlushed = bounds.isFlushed === true;
     this.#indexOf(this.#initial);
   }
 
@@ -112,9 +115,21 @@ export class Controller {
     return this.#indexOf(apply(this.states[from]!.state, changes, VERSION));
   }
 
+  #renumbered(check: LossCheck): LossCheck {
+    if (check.result !== "pending") return check;
+    const awaited = check.awaited.map((one) =>
+      one.brokerEpoch === undefined ? one : { ...one, brokerEpoch: this.brokerEpochOf(one.broker) },
+    );
+    return { ...check, awaited };
+  }
+
   #indexOf(state: State): number {
-    // Elections and replication do not depend on `lossCheck`.
-    const { lossCheck: _, ...found } = partitionOf(state, PARTITION)!;
+    const { lossCheck, ...unchecked } = partitionOf(state, PARTITION)!;
+    // Elections and replication do not depend on `lossCheck`. Only that of a synced topic can end a report early.
+    const found =
+      lossCheck === undefined || !this.#isFlushed
+        ? unchecked
+        : { ...unchecked, lossCheck: this.#renumbered(lossCheck) };
     const row = { ...found, partitionEpoch: CURRENT_EPOCH, ...(found.surplus && { surplusEpoch: CURRENT_EPOCH }) };
     const fields = Object.entries(row).toSorted(([a], [b]) => a.localeCompare(b));
     const rowIndex = this.#rowIndexes.getOrInsertComputed(JSON.stringify(fields), () => this.rows.push(row) - 1);

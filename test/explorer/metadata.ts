@@ -1,13 +1,15 @@
 import { FIRST_OFFSET, lowerOffset, NO_EPOCH, type Offset } from "#base/ids.ts";
 import { areSameRanges } from "#base/offset-ranges.ts";
+import { pendingCheckOf } from "#contract/loss-check.ts";
 import { damageOf } from "#contract/partition-damage.ts";
+import type { PartitionRow } from "#contract/rows.ts";
 import { lossSince } from "../../broker/replication/discard-rule.ts";
 import type { Decision } from "../../controller/machine/decision.ts";
 import type { Event } from "../../controller/machine/events.ts";
 import { PARTITION } from "./controller.ts";
 import { damagedRangesOf, deletedBelow, endOf, lastEpochOf } from "./log.ts";
 import { noteRow } from "./properties.ts";
-import { type Broker, isConnected, ownCompleteness, type World } from "./world.ts";
+import { type Broker, isConnected, ownCompleteness, strandedEndOf, type World } from "./world.ts";
 
 /* The control streams: events to the controller, and rows to the brokers. */
 
@@ -34,6 +36,7 @@ export function applyRow(world: World, broker: Broker): void {
   const [current, next] = [broker.rowIndex === null ? null : world.rowOf(broker), world.row];
   const { id, pending, leadership } = broker;
   broker.rowIndex = world.rowIndex;
+  noteReturn(broker, { current, next });
   if (pending?.loss) broker.pending = { ...pending, loss: lossSince(pending.loss, next) };
   if (next.lossyEpoch !== current?.lossyEpoch) broker.alignedEpoch = NO_EPOCH;
   const completeness = ownCompleteness(broker);
@@ -48,6 +51,17 @@ export function applyRow(world: World, broker: Broker): void {
   }
   broker.leadership = null;
   if (next.leader === id) lead(world, broker);
+}
+
+/** Models `noteReturn` and `returnedLogOf`. */
+function noteReturn(broker: Broker, { current, next }: { current: PartitionRow | null; next: PartitionRow }): void {
+  const { id, log, missingEnd } = broker;
+  const check = pendingCheckOf(next);
+  if (check === null || !check.awaited.some((one) => one.broker === id)) broker.returned = null;
+  else if ((current?.leaderEpoch ?? NO_EPOCH) < check.leaderEpoch) {
+    const tail = { lastEpoch: lastEpochOf(log), logEnd: endOf(log), strandedEnd: strandedEndOf(broker) };
+    broker.returned = missingEnd === undefined && log.damagedOffset === null ? tail : null;
+  }
 }
 
 function lead(world: World, broker: Broker): void {

@@ -68,6 +68,12 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     search: "deletions-after-recovery",
     violates: "deleted",
   },
+  "loss-check-ignores-returned-log": {
+    file: "controller/machine/log-comparison/loss-check.ts",
+    edit: ["|| !confirms(returned, { elected })", ""],
+    search: "tears",
+    violates: "disclosed",
+  },
   "emptied-leader-resigns": {
     file: "broker/replication/damage/conflict-verdict.ts",
     edit: [

@@ -1,4 +1,5 @@
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
+import { lossResultOf, pendingCheckOf } from "#contract/loss-check.ts";
 import { keepReasonOf, UNEXAMINED_COPY } from "#contract/removed-copies.ts";
 import { isUncompared } from "#contract/replica-standing.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -14,6 +15,7 @@ import { type Broker, type CommittedRecord, isConnected, type Limit, type World 
 export const PROPERTIES = {
   kept: "a committed record that a broker has intact stays in the partition",
   reported: "a committed record leaves the partition only after a loss was reported",
+  disclosed: "no loss check denies that a committed record has left the partition",
   exportable: "a broker sets a committed record aside before it deletes a copy that the leader lacks",
   deleted: "no leader shows a record whose deletion was confirmed",
   replaced: "no leader shows an older record in place of a committed record that was deleted",
@@ -103,6 +105,7 @@ function checkDemotionStep(row: PartitionRow, { before, event }: Election): void
 export function noteRow(world: World, election: Election): void {
   const { row } = world;
   checkDemotionStep(row, election);
+  if (world.hasDiscarded && lossResultOf(row) === "none") throw new Violation("disclosed", "a record was set aside");
   for (const broker of world.brokers) {
     broker.wasSpare =
       row.removed.includes(broker.id) && (broker.wasSpare || keepReasonOf(row, UNEXAMINED_COPY) === "comparisonDue");
@@ -112,7 +115,7 @@ export function noteRow(world: World, election: Election): void {
   const isElection = row.leaderEpoch !== election.before.leaderEpoch;
   world.ledger = world.ledger.map((record) => {
     if (has(world.broker(row.leader).log, record)) return record;
-    const isReported = record.isReported || (row.lossyEpoch ?? -1) > record.epoch;
+    const isReported = record.isReported || ((row.lossyEpoch ?? -1) > record.epoch && lossResultOf(row) !== "none");
     return { ...record, isReported, limit: record.limit ?? (isElection ? limitOf(world, record, election) : null) };
   });
   if (!isElection) return;
@@ -185,7 +188,10 @@ export function checkDiscards(world: World, { before }: { before: World }): void
       const cause = `broker ${broker.id} deletes ${nameOf(record)}`;
       checkLeaving(record, cause);
       const isSetAside = includes(world.setAside, record);
-      if (!isSetAside && record.limit !== "sharedLoss") throw new Violation("exportable", cause);
+      if (record.limit === "sharedLoss") continue;
+      if (!isSetAside) throw new Violation("exportable", cause);
+      if (lossResultOf(world.row) === "none") throw new Violation("disclosed", cause);
+      world.hasDiscarded ||= world.row.lossCheck !== undefined;
     }
   }
 }
@@ -227,6 +233,7 @@ export function checkAtRest(world: World): void {
   );
   if (row.isr.length >= row.minIsr) expect(leader.highWatermark === endOf(leader.log), "a record stays uncommitted");
   if (!brokers.every(isConnected)) return;
+  expect(pendingCheckOf(row) === null, "a loss check stays pending");
   // A move to a demoted broker waits for the end of the demotion, and names that cause.
   const isTargetDemoted = targetOf(row).some((id) => isDemoted(state, id));
   expect(isTargetDemoted || (!isReassigning(row) && row.removed.length === 0), "a move stays incomplete");

@@ -1,3 +1,4 @@
+import { lossResultOf } from "#contract/loss-check.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { symptomOf } from "./history.ts";
 import { PROPERTIES, Violation } from "./properties.ts";
@@ -16,6 +17,7 @@ const LISTS = [
   "lost",
   "incomplete",
   "uncompared",
+  "torn",
 ] as const;
 
 const LEGEND = "A log lists the leader epoch at each offset: (e0) is deleted, e0! is damaged, and _ has no file.";
@@ -25,6 +27,7 @@ function describeRow(row: PartitionRow): string {
     `${row.leader < 0 ? "no leader" : `leader ${row.leader}`} in epoch ${row.leaderEpoch}`,
     ...LISTS.flatMap((name) => (row[name]?.length ? `${name} ${row[name].join()}` : [])),
     ...(row.lossyEpoch === undefined ? [] : [`lossy epoch ${row.lossyEpoch}`]),
+    ...(row.lossCheck === undefined ? [] : [`loss ${lossResultOf(row)}`]),
   ].join("; ");
 }
 

@@ -6,7 +6,7 @@ import { applyRow, reportDamage } from "./metadata.ts";
 import { checkDeletions, checkDiscards, forgetDestroyed, Violation } from "./properties.ts";
 import { copySteps } from "./steps/copies.ts";
 import { demotionSteps } from "./steps/demotions.ts";
-import { electionSteps } from "./steps/elections.ts";
+import { electionSteps, lossCheckSteps } from "./steps/elections.ts";
 import { absenceSteps, faultSteps, recoverySteps } from "./steps/faults.ts";
 import { followerSteps } from "./steps/follower.ts";
 import { advance, leaderSteps } from "./steps/leader.ts";
@@ -38,7 +38,7 @@ export function stepsOf(world: World): Step[] {
     if (world.budget.demotions !== undefined) steps.push(...demotionSteps(world, broker));
     if (broker.outage !== null) continue;
     steps.push(...(broker.leadership === null ? followerSteps : leaderSteps)(world, broker));
-    steps.push(...copySteps(world, broker));
+    steps.push(...copySteps(world, broker), ...lossCheckSteps(world, broker));
     if (world.budget.faults > 0) steps.push(...faultSteps(world, broker));
   }
   return steps.filter(({ uses }) => uses === undefined || (world.budget[uses] ?? 0) > 0);
@@ -71,5 +71,5 @@ export function errorOf(check: () => void): Error | null {
   }
 }
 
-export const contentOf = ({ stateIndex, brokers, ledger, deleted }: World): number =>
-  fingerprintOf([stateIndex, brokers, ledger, deleted]);
+export const contentOf = ({ stateIndex, brokers, ledger, deleted, hasDiscarded }: World): number =>
+  fingerprintOf([stateIndex, brokers, ledger, deleted, hasDiscarded]);

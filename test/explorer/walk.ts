@@ -1,5 +1,5 @@
 import { SeededRandom } from "../harness/random.ts";
-import { type Bounds, type Budget, FAULTS, WALKED } from "./bounds.ts";
+import { type Bounds, type Budget, FAULTS, TEARS, WALKED } from "./bounds.ts";
 import { Controller } from "./controller.ts";
 import { History, shrunk } from "./history.ts";
 import { type Counterexample, initialWorld, stepsOf } from "./transitions.ts";
@@ -17,12 +17,13 @@ const kindOf = ({ uses, isAutomatic }: Step): StepKind => uses ?? (isAutomatic =
 function boundsOf(random: SeededRandom): Bounds {
   const { writes, faults, ...optional } = WALKED.budget;
   const shares = Object.entries(optional).map(([kind, max]) => [kind, random.chance(0.5) ? random.between(1, max) : 0]);
-  return {
+  const bounds: Bounds = {
     ...WALKED,
     faults: [...new Set([random.pick(FAULTS), random.pick(FAULTS), random.pick(FAULTS)])],
     budget: { writes: random.between(1, writes), faults: random.between(1, faults), ...Object.fromEntries(shares) },
-    ...(random.chance(0.1) ? { isFlushed: true } : {}),
   };
+  if (!random.chance(0.25)) return bounds;
+  return { ...bounds, isFlushed: true, faults: [...bounds.faults, ...TEARS.filter(() => random.chance(0.5))] };
 }
 
 const weightsOf = (random: SeededRandom): Record<StepKind, number> => ({

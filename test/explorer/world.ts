@@ -1,5 +1,15 @@
-import { type BrokerId, brokerId, FIRST_OFFSET, type LeaderEpoch, NO_EPOCH, type Offset } from "#base/ids.ts";
+import {
+  type BrokerId,
+  brokerId,
+  FIRST_OFFSET,
+  higherOffset,
+  type LeaderEpoch,
+  NO_EPOCH,
+  type Offset,
+  plusRecords,
+} from "#base/ids.ts";
 import type { KnownLoss } from "#contract/known-loss.ts";
+import type { LogTail } from "#contract/log-tail.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { Completeness } from "../../broker/replication/completeness.ts";
 import type { IsrState } from "../../broker/replication/leader/isr-state.ts";
@@ -28,6 +38,8 @@ export interface Broker {
   readonly id: BrokerId;
   /** Why the broker is down; null while it runs. */
   outage: Outage | null;
+  /** While the broker is down: its recovery will find a tear. */
+  isTorn: boolean;
   /** A delayed control stream holds back messages in both directions. `behind`: a row is among them. */
   stream: "current" | "delayed" | "behind";
   /** The last row that the process has applied, in `Controller.rows`. */
@@ -43,6 +55,8 @@ export interface Broker {
   leadership: Leadership | null;
   /** The intact records that recovery found after a gap. */
   pending: { readonly records: readonly RecordId[]; readonly loss: KnownLoss | null } | null;
+  /** The log with which the replica has returned after a lossy election, until the controller has checked it. */
+  returned: LogTail | null;
   /** Since its removal, a row has permitted the broker to delete its copy. Only properties read this. */
   wasSpare: boolean;
 }
@@ -79,6 +93,7 @@ export interface Step {
 export const emptyBroker = (id: BrokerId): Broker => ({
   id,
   outage: null,
+  isTorn: false,
   stream: "current",
   rowIndex: null,
   log: emptyLog(),
@@ -89,11 +104,15 @@ export const emptyBroker = (id: BrokerId): Broker => ({
   completeness: new Completeness(),
   leadership: null,
   pending: null,
+  returned: null,
   wasSpare: false,
 });
 
 /** The broker runs, and exchanges messages with the controller. */
 export const isConnected = ({ outage, stream }: Broker): boolean => outage === null && stream === "current";
+
+export const strandedEndOf = ({ pending }: Broker): Offset | undefined =>
+  pending?.records.map(({ offset }) => plusRecords(offset, 1)).reduce(higherOffset);
 
 /** Gives the broker a copy that may be changed. */
 export function ownCompleteness(broker: Broker): Completeness {
@@ -113,6 +132,8 @@ export class World {
   ledger: readonly CommittedRecord[];
   /** A leader that has missed the deletion may commit these records again. */
   deleted: readonly DeletedRecord[];
+  /** A broker has deleted a committed record that had left a partition whose row has a loss check. */
+  hasDiscarded: boolean;
   /** The records that the last step has set aside. */
   setAside: readonly RecordId[] = [];
 
@@ -126,6 +147,7 @@ export class World {
     this.budget = from.budget ?? from.bounds.budget;
     this.ledger = from.ledger ?? [];
     this.deleted = from.deleted ?? [];
+    this.hasDiscarded = from.hasDiscarded ?? false;
   }
 
   get state(): State {

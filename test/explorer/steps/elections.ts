@@ -1,5 +1,6 @@
-import { type BrokerId, higherOffset, plusRecords } from "#base/ids.ts";
+import type { BrokerId } from "#base/ids.ts";
 import type { LogTail } from "#contract/log-tail.ts";
+import { pendingCheckOf } from "#contract/loss-check.ts";
 import { firstEpochsOf, logTailOf } from "../../../broker/replication/log-tail.ts";
 import { mayElect } from "../../../controller/machine/decide/log-ends-reported.ts";
 import type { ReplicaEnd } from "../../../controller/machine/events.ts";
@@ -9,7 +10,7 @@ import { needsComparison } from "../../../controller/machine/offline-partitions.
 import { PARTITION, TOPIC } from "../controller.ts";
 import { appended, endOf, includes, lastDeletedOf, lastEpochOf, viewOf } from "../log.ts";
 import { submit } from "../metadata.ts";
-import { type Broker, isConnected, type Step, type World } from "../world.ts";
+import { type Broker, isConnected, type Step, strandedEndOf, type World } from "../world.ts";
 
 /** Every wait that has started can expire. */
 const LIMITS = { uncleanRecoveryTimeoutMs: 0, logComparisonTimeoutMs: 0, logComparisonLossTimeoutMs: 0 };
@@ -42,6 +43,19 @@ export function* electionSteps(world: World): Generator<Step> {
   };
 }
 
+/** Models `LossChecks`. */
+export function* lossCheckSteps(world: World, broker: Broker): Generator<Step> {
+  const { id, returned } = broker;
+  const brokerEpoch = pendingCheckOf(world.row)?.awaited.find((one) => one.broker === id)?.brokerEpoch;
+  if (brokerEpoch === undefined || !isConnected(broker) || world.row.leader < 0) return;
+  const logs = [{ ...PARTITION, returned }];
+  yield {
+    label: () => `the controller checks the log with which broker ${id} has returned`,
+    isAutomatic: true,
+    run: (next) => void submit(next, { kind: "lossChecksAnswered", broker: id, brokerEpoch, logs }),
+  };
+}
+
 /** The responses of the connected replicas. */
 function endsOf(world: World): ReplicaEnd[] {
   const replicas = world.row.replicas.map((id) => world.broker(id)).filter(isConnected);
@@ -53,7 +67,8 @@ function endsOf(world: World): ReplicaEnd[] {
 }
 
 /** Models `logEndsOf`. */
-function responseOf({ log, highWatermark, missingEnd, pending }: Broker): LogTail {
+function responseOf(broker: Broker): LogTail {
+  const { log, highWatermark, missingEnd } = broker;
   const view = viewOf(log);
   const tail = logTailOf({ log: view, highWatermark });
   return {
@@ -62,7 +77,7 @@ function responseOf({ log, highWatermark, missingEnd, pending }: Broker): LogTai
     logStart: log.logStart,
     lastDeleted: lastDeletedOf(log),
     firstEpochs: firstEpochsOf(view, { tail, countMax: Infinity }),
-    strandedEnd: pending?.records.map(({ offset }) => plusRecords(offset, 1)).reduce(higherOffset),
+    strandedEnd: strandedEndOf(broker),
   };
 }
 

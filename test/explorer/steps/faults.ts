@@ -24,6 +24,7 @@ interface Remains {
   readonly log: Log;
   /** The intact records after a gap. */
   readonly stranded?: readonly RecordId[];
+  readonly isTorn?: true;
 }
 
 const OUTAGE_LABELS: Readonly<Record<Outage, string>> = {
@@ -38,10 +39,11 @@ export function* faultSteps(world: World, broker: Broker): Generator<Step> {
   const { id, log } = broker;
   const { faults } = world.bounds;
   if (!world.row.replicas.includes(id) && !world.row.removed.includes(id)) return;
-  for (const remains of faults.flatMap((fault) => remainsOf(log, fault))) {
+  for (const remains of faults.flatMap((fault) => remainsOf(broker, fault))) {
     const isUnclean = remains.outage === "crash" || remains.outage === "powerLoss";
     for (const checkpoint of new Set([broker.highWatermark, ...(isUnclean ? [broker.checkpoint] : [])])) {
-      const label = (): string => `FAULT: broker ${id} ${OUTAGE_LABELS[remains.outage]}`;
+      const label = (): string =>
+        `FAULT: broker ${id} ${OUTAGE_LABELS[remains.outage]}${remains.isTorn ? " in a write" : ""}`;
       yield { label, uses: "faults", run: (next) => goDown(next, next.broker(id), { ...remains, checkpoint }) };
     }
   }
@@ -68,9 +70,15 @@ export function* recoverySteps({ bounds: { recoversFrom }, row }: World): Genera
   };
 }
 
-function remainsOf(log: Log, fault: Fault): Remains[] {
+function remainsOf({ log, leadership, highWatermark }: Broker, fault: Fault): Remains[] {
   const shorterLogs = (first: Offset): Log[] =>
     Array.from({ length: endOf(log) - first }, (_, at) => truncated(log, offset(first + at)));
+  const tearsOf = (logs: readonly Log[]): Remains[] =>
+    logs.flatMap((rest) => {
+      const tear = { outage: "powerLoss", log: rest, isTorn: true } as const;
+      const stranded = intactRecordsOf(log, endOf(rest) + 1);
+      return stranded.length === 0 ? [tear] : [tear, { ...tear, stranded }];
+    });
   switch (fault) {
     case "stop":
       return [{ outage: fault, log: synced(log) }];
@@ -85,6 +93,14 @@ function remainsOf(log: Log, fault: Fault): Remains[] {
       return shorterLogs(log.syncedEnd)
         .slice(0, -1)
         .map((rest) => ({ outage: "powerLoss", log: synced(rest), stranded: intactRecordsOf(log, endOf(rest) + 1) }));
+    case "tornTail":
+      // A leader pushes a record before it has synced it, but does not commit it.
+      return tearsOf([
+        log,
+        ...(leadership === null ? [] : shorterLogs(higherOffset(highWatermark, leadership.epochStart))),
+      ]);
+    case "damagedTail":
+      return tearsOf(shorterLogs(log.logStart));
     case "lag":
     case "delay":
     case "damage":
@@ -93,16 +109,16 @@ function remainsOf(log: Log, fault: Fault): Remains[] {
 }
 
 function goDown(world: World, broker: Broker, remains: Remains & { checkpoint: Offset }): void {
-  const { outage, log, stranded = [], checkpoint } = remains;
+  const { outage, log, stranded = [], isTorn = false, checkpoint } = remains;
   const { id, missingEnd, wasSpare } = broker;
-  if (outage === "crash" && checkpoint <= endOf(log)) {
+  if ((outage === "crash" || isTorn) && checkpoint <= endOf(log)) {
     const hasVanished = (record: RecordId): boolean => has(broker.log, record) && !has(log, record);
     world.ledger = world.ledger.map((record) => (hasVanished(record) ? { ...record, hasVanished: true } : record));
   }
   const records = [...(broker.pending?.records ?? []), ...stranded];
   const pending = records.length === 0 ? null : { records, loss: broker.pending === null ? NO_LOSS : null };
   const disk = outage === "diskLoss" ? {} : { log, checkpoint, missingEnd, pending, wasSpare };
-  Object.assign(broker, emptyBroker(id), disk, { outage });
+  Object.assign(broker, emptyBroker(id), disk, { outage, isTorn });
   for (const other of world.brokers) {
     if (other.leadership !== null) setProgress(other, id, { ...other.leadership.followers[id]!, isAligned: false });
   }
@@ -134,7 +150,8 @@ export function* absenceSteps(world: World, { id, outage }: Broker): Generator<S
 }
 
 function restart(world: World, broker: Broker, previous: Incarnation): void {
-  const { id, outage, log, checkpoint, missingEnd } = broker;
+  const { id, outage, isTorn, log, checkpoint, missingEnd } = broker;
+  broker.isTorn = false;
   const logEnd = endOf(log);
   broker.missingEnd = missingEndOf({ logEnd }, { highWatermark: checkpoint, missingEnd, isVerified: true });
   broker.checkpoint = lowerOffset(checkpoint, logEnd);
@@ -142,7 +159,8 @@ function restart(world: World, broker: Broker, previous: Incarnation): void {
   for (const other of world.brokers) outdateProposal(other, broker);
   const registration = {
     incarnation: "next" as Incarnation,
-    damaged: checkpoint > logEnd ? [PARTITION] : [],
+    damaged: isTorn || checkpoint > logEnd ? [PARTITION] : [],
+    ...(isTorn && checkpoint <= logEnd ? { torn: [PARTITION] } : {}),
     cleanStopOf: outage === "stop" ? previous : null,
     ...(outage === "diskLoss"
       ? { storageId: "empty" as StorageId }
