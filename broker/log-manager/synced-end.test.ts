@@ -117,6 +117,17 @@ describe("the background sync", () => {
     expect((await start(disk)).found).toEqual({ end: 6, damaged: [], isDamaged: false });
   });
 
+  test("syncs a log as soon as 16 MiB of it are unsynced", async () => {
+    const { clock, log, append } = await start();
+    const batch = batchOf(["a".repeat(512 * 1024)]);
+    for (let at = 0; at < 32; at++) log.appendAsLeader(batch.slice(), { leaderEpoch: leaderEpoch(0), nowMs: 0 });
+    await append(0);
+    await clock.advance(1000);
+    await append(1);
+    await clock.advance(1000);
+    expect(log.syncedEnd).toBe(32);
+  });
+
   test("syncs the records that a killed process left in the page cache", async () => {
     const { disk, append } = await start();
     await append(2);

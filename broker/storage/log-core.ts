@@ -294,6 +294,14 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog, LinkedLog {
     this.#syncer.kick();
   }
 
+  get unsyncedBytes(): number {
+    let bytes = 0;
+    for (let at = this.segments.length - 1; at >= 0 && this.segments[at]!.endOffset > this.ends.syncedEnd; at--) {
+      bytes += this.segments[at]!.writtenBytes - this.segments[at]!.syncedBytes;
+    }
+    return bytes;
+  }
+
   async syncWritten(): Promise<void> {
     if (this.turns.isCutting) return;
     this.#syncer ??= new LogSyncer(this);

@@ -1,4 +1,5 @@
 import { type Clock, every, type Timer } from "#base/clock.ts";
+import { type Backlog, pacedRound } from "./sync-pacing.ts";
 
 const ROUND_MS = 1000;
 /** The fsync budget of one round. It keeps up to 15,000 busy logs within 30 s, if the disk is fast enough. */
@@ -9,19 +10,29 @@ const SYNCS_AT_ONCE = 2;
 const DUE_FRACTION = 0.8;
 
 export interface UnsyncedLog {
+  /** The bytes that an fsync would write now. */
+  readonly unsyncedBytes: number;
   /** Syncs the written records. Never rejects: a failure is reported to the log's listener. */
   syncWritten(): Promise<void>;
 }
 
-/** Bounds the age of a broker's unsynced records: it syncs their logs oldest first, within a budget (ADR 51). */
+interface WaitingLog extends Backlog {
+  readonly log: UnsyncedLog;
+  readonly sinceMs: number;
+}
+
+/**
+ * Bounds the age of a broker's unsynced records: it syncs their logs oldest first, at an even pace and within a budget
+ * (ADR 51).
+ */
 export class BackgroundSync {
   /** The monotonic time of each log's oldest write that no fsync covers yet. Oldest first. */
   readonly #waiting = new Map<UnsyncedLog, number>();
   /** The monotonic time of the oldest write that each running fsync covers. */
   readonly #syncing = new Map<UnsyncedLog, number>();
   #timer: Timer | null = null;
-  /** Logs with a write from this time or earlier are due. */
-  #dueMs = 0;
+  /** The logs that this round has yet to sync. The next one is last. */
+  #round: WaitingLog[] = [];
   #budget = 0;
   #workers = 0;
 
@@ -30,8 +41,8 @@ export class BackgroundSync {
     this.#timer = every(clock, ROUND_MS, () => {
       if (this.#waiting.size === 0) return;
       const limitMs = ageMsMax();
-      this.#dueMs = clock.monotonic() - Math.min(limitMs * DUE_FRACTION, limitMs - ROUND_MS);
-      this.#budget = limitMs < 0 ? 0 : SYNCS_PER_ROUND_MAX;
+      this.#round = limitMs < 0 ? [] : pacedRound(this.#backlogs(clock.monotonic(), limitMs)).reverse();
+      this.#budget = SYNCS_PER_ROUND_MAX;
       for (let count = this.#workers; count < SYNCS_AT_ONCE; count++) void this.#work();
     });
   }
@@ -69,12 +80,23 @@ export class BackgroundSync {
     this.#syncing.delete(log);
   }
 
+  #backlogs(nowMs: number, limitMs: number): WaitingLog[] {
+    const dueAgeMs = Math.min(limitMs * DUE_FRACTION, limitMs - ROUND_MS);
+    return Array.from(this.#waiting, ([log, sinceMs]) => ({
+      log,
+      sinceMs,
+      sizeBytes: log.unsyncedBytes,
+      ageRounds: (nowMs - sinceMs) / ROUND_MS,
+      roundsLeft: Math.max(0, Math.ceil((sinceMs + dueAgeMs - nowMs) / ROUND_MS)),
+    }));
+  }
+
   async #work(): Promise<void> {
     this.#workers++;
     // A log that is being truncated does not sync. It keeps its place for the next round.
-    for (const [log, sinceMs] of this.#waiting) {
-      if (sinceMs > this.#dueMs || this.#budget === 0) break;
-      if (this.#syncing.has(log)) continue;
+    while (this.#budget > 0 && this.#round.length > 0) {
+      const { log, sinceMs } = this.#round.pop()!;
+      if (this.#waiting.get(log) !== sinceMs || this.#syncing.has(log)) continue;
       this.#budget--;
       await log.syncWritten();
     }
