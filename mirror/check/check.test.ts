@@ -82,6 +82,8 @@ test.each<[Partial<Survey>, string[]]>([
   [{ topics: [topic("a", { "cleanup.policy": "archive" })] }, ["difference UnsupportedSetting a"]],
   [{ topics: [topic("a", { "retention.ms": "5", "min.insync.replicas": "1" })] }, []],
   [{ topics: ["a", "b"].map((name) => topic(name, { "flush.ms": "5" })) }, ["difference SettingNotCopied a b"]],
+  [{ topics: [topic("a", { "flush.messages": "1" })] }, []],
+  [{ topics: [topic("a", { "flush.messages": "10000" })] }, ["difference SettingNotCopied a"]],
   [{ topics: [topic("a", { "confluent.placement": "x" })] }, ["difference UnsupportedSetting a"]],
   [{ topics: [topic("a", { "remote.storage.enable": "true" })] }, ["difference TieredStorage a"]],
   [
@@ -120,6 +122,14 @@ function manifests(changes: Partial<Survey>): Resources & { readonly text: strin
   };
   return { ...readResources([{ name: "manifests", text }], rules), text };
 }
+
+test("manifests omit a flush.messages other than 1", () => {
+  const { cluster, topics } = manifests({
+    topics: ["1", "10000"].map((value) => topic(`t${value}`, { "flush.messages": value })),
+    brokerConfig: { "log.flush.interval.messages": "10000" },
+  });
+  expect([cluster!, ...topics].map(({ spec }) => spec.config ?? {})).toEqual([{}, { "flush.messages": "1" }, {}]);
+});
 
 test("manifests are valid and retain their topics and users, whatever these are called", () => {
   const topicNames = ["orders", "Orders", "orders_", "___", "no", "1e3", "0o17", "2024-01-01", "a".repeat(249)];

@@ -115,10 +115,19 @@ function recordFindings(survey: Survey, selection: Selection): Finding[] {
   ];
 }
 
+export const WEAK_FLUSH_REASON = "it could make the target less durable than its default";
+
+/** For the topic key and for its broker default. */
+export const isWeakFlush = (key: string, value: string): boolean =>
+  ["flush.messages", "log.flush.interval.messages"].includes(key) && Number(value) > 1;
+
 function settingFindings({ name, config, nonDefaultConfig }: SurveyedTopic): Finding[] {
   if (config === null) return [];
   const copied = copiedConfigOf(config);
   const local = Object.entries(nonDefaultConfig).flatMap(([key, value]) => {
+    if (isWeakFlush(key, value)) {
+      return difference("SettingNotCopied", `${key}=${value} is not copied; ${WEAK_FLUSH_REASON}`, [name]);
+    }
     if (DESCRIBED_KEYS.includes(key) || isThrottleKey(key) || isTieringKey(key)) return [];
     const known = topicConfigKeys.get(key);
     const problem = validateTopicConfig({ [key]: value });

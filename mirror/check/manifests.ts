@@ -4,7 +4,7 @@ import { brokerConfigKeys } from "#contract/config-keys.ts";
 import { validateClusterConfig, validateTopicConfig } from "#contract/config-validation.ts";
 import { API_VERSION, CLUSTER_NAME_LENGTH_MAX, CLUSTER_NAME_PATTERN } from "../../operator/resources/fields.ts";
 import { topicSchema } from "../../operator/resources/topic.ts";
-import { isThrottleKey, isTieringKey } from "./findings.ts";
+import { isThrottleKey, isTieringKey, isWeakFlush, WEAK_FLUSH_REASON } from "./findings.ts";
 import { ManifestDraft, objectNames, problemOf } from "./manifest-draft.ts";
 import type { Selection, Survey } from "./survey.ts";
 import type { SurveyedTopic } from "./topic-survey.ts";
@@ -36,6 +36,7 @@ function topicConfigOf({ name, ownConfig, replicationFactor }: SurveyedTopic, om
     if (isThrottleKey(key)) continue;
     const problem = isTieringKey(key) ? "it needs spec.objectStore" : validateTopicConfig({ ...config, [key]: value });
     if (problem !== null) omitted.push(`${key} of topic ${name}: ${problem}`);
+    else if (isWeakFlush(key, value)) omitted.push(`${key}=${value} of topic ${name}: ${WEAK_FLUSH_REASON}`);
     else if (key === MIN_ISR && Number(value) > replicationFactor) {
       omitted.push(`${key}=${value} of topic ${name}: it is lowered to the replication factor`);
       config[key] = `${replicationFactor}`;
@@ -70,6 +71,7 @@ function clusterConfigOf({ brokerConfig }: Survey, omitted: string[]): object {
     const isPortable = brokerConfigKeys.has(key) && !DERIVED_KEY.test(key) && !isThrottleKey(key) && !isTieringKey(key);
     const problem = isPortable ? validateClusterConfig({ ...config, [key]: value }) : null;
     if (!isPortable) others.push(key);
+    else if (isWeakFlush(key, value)) omitted.push(`broker setting ${key}=${value}: ${WEAK_FLUSH_REASON}`);
     else if (problem === null) config[key] = value;
     else omitted.push(`broker setting ${key}: ${problem}`);
   }
