@@ -306,6 +306,7 @@ export class RunningBroker {
       replicas,
       suspension: this.suspension,
       controller: session,
+      controllerHas: (feature) => session.controllerHas(feature),
       config: this.#config,
       stateMemory: this.#memory,
       backup: this.backup,

@@ -190,6 +190,30 @@ describe("a mirrored topic", () => {
     expect(cluster.orders.config["retention.ms"]).toBe("-1");
   });
 
+  test.each(["created", "marked", "mirrored"])("that is %s syncs if its source does, and never stops", async (kind) => {
+    const cluster = await started();
+    if (kind === "marked") await cluster.createTopic("orders", [[1, 2]]);
+    if (kind === "mirrored") await cluster.mirror();
+    for (const isSynced of [true, false]) {
+      expect(await cluster.mirror({ isSynced })).toBe(0);
+      expect(cluster.orders.config["flush.messages"]).toBe("1");
+    }
+    // After a rollback, a mirror sends these back to a controller that rejects flush.messages.
+    expect(cluster.orders.copiedConfig).toEqual(SOURCE.config);
+    await cluster.advance("closing");
+    await cluster.promote();
+    expect(cluster.orders.copiedConfig).toEqual({ ...SOURCE.config, "flush.messages": "1" });
+  });
+
+  test("keeps a local flush.messages, and gets no other value than 1 from a mirror", async () => {
+    const cluster = await started();
+    await cluster.mirror();
+    expect(await cluster.mirror({ config: { "flush.messages": "10000" } })).toBe(INVALID_CONFIG);
+    await cluster.configure({ key: "flush.messages", operation: "set", value: "5" });
+    await cluster.mirror({ isSynced: true });
+    expect(cluster.orders.config["flush.messages"]).toBe("5");
+  });
+
   test("is promoted only after all its logs are closed, and no step leads back", async () => {
     const cluster = await started();
     await cluster.mirror();

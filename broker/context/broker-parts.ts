@@ -40,6 +40,8 @@ export interface BrokerParts {
   /** Counts the suspended replicas. If omitted, there are none. */
   readonly suspension?: { readonly count: number };
   readonly controller: ControllerCalls;
+  /** Whether the controller has a feature of common/contract/features.ts. */
+  readonly controllerHas: (feature: string) => boolean;
   readonly config: EffectiveConfig;
   readonly stateMemory: StateMemory;
   /** Null or omitted without an object store and a restore source. */

@@ -60,6 +60,7 @@ export class BrokerContext {
   readonly events: ReceivedEvents;
   readonly replicas: Replicas;
   readonly controller: ControllerCalls;
+  readonly controllerHas: BrokerParts["controllerHas"];
   readonly ask: AskBroker;
   /** Null without an object store and a restore source. */
   readonly backup: BackupService | null;
@@ -111,6 +112,7 @@ export class BrokerContext {
     this.events = parts.events;
     this.replicas = parts.replicas;
     this.controller = new MetadataLimit(parts.controller, parts.image, parts.stateMemory.pools.metadata);
+    this.controllerHas = parts.controllerHas;
     this.ask = parts.ask;
     this.backup = parts.backup ?? null;
     this.setAside = parts.setAside ?? null;

@@ -28,6 +28,7 @@ import {
   type ToBroker,
   type ToController,
 } from "#contract/control.ts";
+import { NO_FEATURES } from "#contract/features.ts";
 import { CONTROL_PATH } from "#contract/internal-routes.ts";
 import type { HandOver, HandOverVoid } from "#contract/hand-over.ts";
 import type { SkipDamaged } from "#contract/damage.ts";
@@ -137,6 +138,7 @@ export class ControlSession {
   #brokerEpoch: BrokerEpoch = brokerEpoch(-1);
   #clusterId = "";
   #sessionTimeoutMs = 0;
+  #features = NO_FEATURES;
   #failures = 0;
   #redial: Timer | null = null;
   /** When to warn that there is no controller; null while there is one. */
@@ -195,6 +197,11 @@ export class ControlSession {
   /** Whether an ISR change of this broker could be committed now, as far as the broker knows. */
   get canControllerCommit(): boolean {
     return this.isRegistered && !this.#cannotCommit && this.#absenceMs <= 2 * HEARTBEAT_INTERVAL_MS;
+  }
+
+  /** Whether the latest controller of this broker has stated the feature. */
+  controllerHas(feature: string): boolean {
+    return this.#features.has(feature);
   }
 
   start(): void {
@@ -463,6 +470,7 @@ export class ControlSession {
     this.#clusterId = message.clusterId;
     this.#brokerEpoch = message.brokerEpoch;
     this.#sessionTimeoutMs = message.sessionTimeoutMs;
+    this.#features = stream.features;
     this.#state = { kind: "registered", stream };
     this.#warnAtMs = null;
     this.#absenceMs = 0;

@@ -15,6 +15,7 @@ import type { Random } from "#base/random.ts";
 import type { SlabPool } from "#base/slab-pool.ts";
 import { ABILITIES } from "#contract/abilities.ts";
 import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
+import { FEATURES } from "#contract/features.ts";
 import type { BrokerRow, MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import { StateMemory } from "../client-state/state-memory.ts";
 import { MetadataImage } from "../control/metadata-image.ts";
@@ -117,6 +118,7 @@ export class TestBroker {
     errorCode: 41,
     errorMessage: "no controller is reachable; retry the request",
   });
+  controllerFeatures: readonly string[] = FEATURES;
   /** What becomes of requests to brokers, this one too. */
   ask: AskBroker = async () => ({ kind: "unsent" });
   readonly #replicas = new Map<string, FakeReplica>();
@@ -151,6 +153,7 @@ export class TestBroker {
           return this.admin(request);
         },
       },
+      controllerHas: (feature) => this.controllerFeatures.includes(feature),
       ask: (broker, question) => this.ask(broker, question),
       keepsFirstUser: true,
       heapLimitBytes: options.heapLimitBytes,

@@ -80,14 +80,16 @@ async function withinEntryLimit<Topic>(
 /**
  * Makes each topic a mirror of the source's: creates it, or marks an existing topic that is empty. For a topic that is
  * mirrored already, it adds partitions and updates the copied settings. A setting that was changed locally is kept.
+ * `isSynced` sets `flush.messages=1`; nothing unsets it.
  *
  * Outcomes: POLICY_VIOLATION, the source's topic was promoted; TOPIC_ALREADY_EXISTS, the local topic has records, more
  * partitions or another source; TOPIC_AUTHORIZATION_FAILED, it belongs to a tenant; LEADER_NOT_AVAILABLE, retry; and
  * the errors of CreateTopics.
  */
 export function mirrorTopics(client: AdminClient, topics: readonly SourceTopic[]): Outcomes {
-  const sourceTopics = topics.map(({ config, ...topic }) => ({
+  const sourceTopics = topics.map(({ config, isSynced = false, ...topic }) => ({
     ...topic,
+    isSynced,
     configs: Object.entries(config).map(([name, value]) => ({ name, value })),
   }));
   return withinEntryLimit(

@@ -20,6 +20,7 @@ function responseOf(led: { partition: number; leaderEpoch: number; sourceHighWat
     copiedConfig: "{}",
     ledPartitions,
     closedEnds: [],
+    flushMessages: null,
   };
   return { throttleTimeMs: 0, topics: [topic], promotions: [] };
 }

@@ -34,6 +34,8 @@ export interface MirroredTopic {
   /** Null: the topic was promoted. */
   readonly mirror: TopicMirror | null;
   readonly copiedConfig: ConfigMap;
+  /** The topic's own `flush.messages`; empty if it has none. Absent if the cluster is too old to copy that setting. */
+  readonly flushMessages?: string;
   /** By number. A partition is missing if no leader has reported it; a promoted topic has none. */
   readonly partitions: readonly MirroredPartition[];
   /** By partition, the log end after the markers of the promotion. */
@@ -82,7 +84,8 @@ export function mergedStatus(first: Response, all: readonly Response[]): MirrorS
     all.flatMap(({ topics }) => topics),
     ({ topicId }) => topicId,
   );
-  const topics = first.topics.map(({ name, topicId, partitionCount, mirror, copiedConfig, closedEnds }) => {
+  const topics = first.topics.map((topic) => {
+    const { name, topicId, partitionCount, mirror, copiedConfig, closedEnds, flushMessages } = topic;
     const led = (mirror === null ? [] : (reports.get(topicId) ?? [])).flatMap(({ ledPartitions }) => ledPartitions);
     led.sort((a, b) => a.partition - b.partition || b.leaderEpoch - a.leaderEpoch);
     return {
@@ -91,6 +94,7 @@ export function mergedStatus(first: Response, all: readonly Response[]): MirrorS
       partitionCount,
       mirror: mirror === null ? null : (JSON.parse(mirror) as TopicMirror),
       copiedConfig: JSON.parse(copiedConfig) as ConfigMap,
+      ...(flushMessages !== null && { flushMessages }),
       partitions: led.filter(({ partition }, at) => partition !== led[at - 1]?.partition).map(partitionOf),
       ...(closedEnds.length > 0 && { closedEnds }),
     };

@@ -1,7 +1,10 @@
+/** A controller obeys `SourceTopic.isSynced`. Release 0.7.0 lacks this feature. */
+export const MIRRORED_SYNC_FEATURE = "mirrored-sync";
+
 /**
  * The optional kinds of messages and frames that this process understands. Both sides state their features in a header
- * when a stream is opened (`ByteStream.features`, docs/adr/0021). Every supported release has all of these, but 0.7.0
- * uses only those that its peer states, so none may be removed.
+ * when a stream is opened (`ByteStream.features`, docs/adr/0021). Every supported release has those up to `demotion`,
+ * but 0.7.0 uses only those that its peer states, so none may be removed.
  */
 export const FEATURES: readonly string[] = [
   "security",
@@ -20,6 +23,7 @@ export const FEATURES: readonly string[] = [
   "mirror-reports",
   "declared-lost",
   "demotion",
+  MIRRORED_SYNC_FEATURE,
 ];
 
 /** Its value has the names, with spaces between them. Processes without features leave it out. */

@@ -1,5 +1,12 @@
 import { type BrokerConfigLayers, type ConfigMap, NO_BROKER_CONFIG, topicValue } from "./config-values.ts";
-import { DURABILITY_KEYS, KEEPABLE_KEYS, type KeepableKey, protectsLess } from "./record-protection.ts";
+import {
+  DURABILITY_KEYS,
+  FLUSH_MESSAGES_KEY,
+  KEEPABLE_KEYS,
+  type KeepableKey,
+  protectsLess,
+  syncsEachRecord,
+} from "./record-protection.ts";
 import type { TopicRow } from "./rows.ts";
 import { REMOTE_STORAGE_KEY } from "./tiering-conflict.ts";
 
@@ -12,7 +19,7 @@ import { REMOTE_STORAGE_KEY } from "./tiering-conflict.ts";
 export const hasSource = ({ mirror, closedLogs }: TopicRow): boolean =>
   mirror !== undefined || closedLogs !== undefined;
 
-/** No mirror copies these keys, because they describe the local replicas. */
+/** These keys describe the local replicas. In `copiedConfig` they are kept settings, never those of a source. */
 const LOCAL_KEYS: readonly string[] = [...DURABILITY_KEYS, REMOTE_STORAGE_KEY];
 
 /** The part of `copiedConfig` that stands for the settings of the topic's source; empty if it has no source. */
@@ -20,6 +27,19 @@ export const sourceConfigOf = (topic: TopicRow): ConfigMap =>
   hasSource(topic)
     ? Object.fromEntries(Object.entries(topic.copiedConfig ?? {}).filter(([key]) => !LOCAL_KEYS.includes(key)))
     : {};
+
+/**
+ * A mirrored topic keeps `flush.messages=1` without an entry in `copiedConfig`. After a rollback to 0.7.0, a mirror
+ * would send that entry back, and the controller would refuse to resume the topic.
+ */
+export const isKeptByMirror = ({ mirror, config }: TopicRow, key: string): boolean =>
+  key === FLUSH_MESSAGES_KEY && mirror !== undefined && mirror.state !== "checking" && syncsEachRecord(config);
+
+/** For a promotion: lists the setting that `isKeptByMirror` has kept so far. */
+export const withListedSync = (topic: TopicRow): TopicRow =>
+  isKeptByMirror(topic, FLUSH_MESSAGES_KEY)
+    ? { ...topic, copiedConfig: { ...topic.copiedConfig, [FLUSH_MESSAGES_KEY]: "1" } }
+    : topic;
 
 function protectsRecords({ config }: TopicRow, key: KeepableKey, defaults: readonly BrokerConfigLayers[]): boolean {
   const own = config[key];
@@ -39,7 +59,9 @@ function protectsRecords({ config }: TopicRow, key: KeepableKey, defaults: reado
  */
 export function withKeptConfig(topic: TopicRow, defaults: readonly BrokerConfigLayers[]): TopicRow {
   const { config, copiedConfig = {} } = topic;
-  const added = KEEPABLE_KEYS.filter((key) => !(key in copiedConfig) && protectsRecords(topic, key, defaults));
+  const added = KEEPABLE_KEYS.filter(
+    (key) => !(key in copiedConfig) && !isKeptByMirror(topic, key) && protectsRecords(topic, key, defaults),
+  );
   if (added.length === 0) return topic;
   return {
     ...topic,

@@ -136,6 +136,8 @@ export interface SourceTopic extends MirrorSource {
   readonly partitionCount: number;
   /** All settings to copy. */
   readonly config: ConfigMap;
+  /** The source has `flush.messages=1`. A controller of 0.7.0 ignores this field, but rejects that key in `config`. */
+  readonly isSynced?: boolean;
 }
 
 /** Every request can be repeated. */

@@ -1,10 +1,15 @@
 import { isTrue } from "./config-text.ts";
+import type { ConfigMap } from "./config-values.ts";
 import { type EffectiveChange, isProtectingKey, PROTECTING_KEYS, retainsLess } from "./record-deletion-risk.ts";
 import { MIN_ISR_KEY } from "./size-defaults.ts";
 
 /* Decides whether a topic setting protects records: from deletion, or from loss in a failure. */
 
-export const FLUSH_KEYS = ["flush.messages", "flush.ms"] as const;
+export const FLUSH_MESSAGES_KEY = "flush.messages";
+export const FLUSH_KEYS = [FLUSH_MESSAGES_KEY, "flush.ms"] as const;
+
+/** Whether these topic settings sync each record before it is acknowledged. Older versions of Kafka also allow 0. */
+export const syncsEachRecord = (config: ConfigMap): boolean => ["0", "1"].includes(config[FLUSH_MESSAGES_KEY] ?? "");
 
 /** The topic keys that decide whether acknowledged records survive a failure. */
 export const DURABILITY_KEYS = [...FLUSH_KEYS, MIN_ISR_KEY, "unclean.leader.election.enable"] as const;

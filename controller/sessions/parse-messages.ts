@@ -80,7 +80,9 @@ const quotaValues: Check = (value) =>
 
 const mirrorRequests: ChecksByTag<MirrorRequest, "kind"> = {
   mirrorTopics: object({
-    topics: list(object({ ...mirrorSource, name: text, partitionCount: int32, config: textMap })),
+    topics: list(
+      object({ ...mirrorSource, name: text, partitionCount: int32, config: textMap, isSynced: optional(flag) }),
+    ),
   }),
   advanceMirrors: object({ topicIds: list(topicId), state: oneOf("draining", "closing") }),
   annotateMirrors: object({ topics: list(mirrorAnnotation) }),

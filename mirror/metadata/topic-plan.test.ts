@@ -96,3 +96,11 @@ test("a dead-letter topic's opt-in is copied, and so is its revocation", () => {
   expect(copiedConfigOf({ [key]: "false" }).config[key]).toBeUndefined();
   expect(copiedConfigOf({ [key]: "false" }, { [key]: "true" }).config[key]).toBe("false");
 });
+
+test("a synced source outdates only a copy that can get flush.messages and has none", () => {
+  const copies = [{ flushMessages: "" }, { flushMessages: "1" }, { flushMessages: "5" }, {}];
+  const upToDate = (isSynced: boolean): boolean[] =>
+    copies.map((copy) => isUpToDate({ ...source, isSynced }, { ...local(), ...copy }));
+  expect(upToDate(true)).toEqual([false, true, true, true]);
+  expect(upToDate(false)).toEqual([true, true, true, true]);
+});

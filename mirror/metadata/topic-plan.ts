@@ -6,6 +6,7 @@ import { LONG_MAX } from "#contract/keys/constants.ts";
 import { DEAD_LETTER_ENABLE_KEY } from "#contract/keys/dead-letter-keys.ts";
 import { isSameTopicId, type PromotionRow, type SourceTopic } from "#contract/mirror.ts";
 import { matchesAny } from "#contract/name-patterns.ts";
+import { FLUSH_MESSAGES_KEY } from "#contract/record-protection.ts";
 import type { MirroredTopic, MirrorStatus } from "../../client/admin/mirror-status.ts";
 
 /** The values that delete nothing. With a local default, the target could delete records that the source keeps. */
@@ -17,7 +18,10 @@ const TIMESTAMP_LIMITS = ["message.timestamp.after.max.ms", "message.timestamp.b
 /** Kafka before 3.6 has this key in place of both timestamp limits. */
 const OLD_TIMESTAMP_LIMIT = "message.timestamp.difference.max.ms";
 
-/** Replication, flush and tiering settings describe a cluster rather than its data, and stay local. */
+/**
+ * Replication, flush and tiering settings describe a cluster rather than its data, and stay local. Only
+ * `flush.messages=1` is copied, as `SourceTopic.isSynced`.
+ */
 export const COPIED_KEYS: readonly string[] = [
   ...Object.keys(SAFE_RETENTION),
   ...TIMESTAMP_LIMITS,
@@ -32,7 +36,12 @@ export const COPIED_KEYS: readonly string[] = [
   "segment.ms",
 ];
 
-export const DESCRIBED_KEYS: readonly string[] = [...COPIED_KEYS, OLD_TIMESTAMP_LIMIT, DEAD_LETTER_ENABLE_KEY];
+export const DESCRIBED_KEYS: readonly string[] = [
+  ...COPIED_KEYS,
+  OLD_TIMESTAMP_LIMIT,
+  DEAD_LETTER_ENABLE_KEY,
+  FLUSH_MESSAGES_KEY,
+];
 
 export const isSelectedTopic = (patterns: readonly string[], topic: { name: string; isInternal: boolean }): boolean =>
   !topic.isInternal && !isReservedTopic(topic.name) && matchesAny(patterns, topic.name);
@@ -116,6 +125,7 @@ export const mayBeAnotherTopic = (source: Identity, local: MirroredTopic | undef
 export function isUpToDate(source: SourceTopic, local: MirroredTopic | undefined): boolean {
   if (!local?.mirror || local.mirror.state === "checking") return false;
   if (local.mirror.sourceClusterId !== source.sourceClusterId) return false;
+  if (source.isSynced === true && local.flushMessages === "") return false;
   const isCopied = Object.entries(source.config).every(([key, value]) => value === local.copiedConfig[key]);
   return isCopied && local.partitionCount >= source.partitionCount;
 }

@@ -2,6 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { SourceTopic } from "#contract/mirror.ts";
 import type { MirrorIssue } from "#contract/mirror-report.ts";
 import { isExclusion } from "#contract/name-patterns.ts";
+import { syncsEachRecord } from "#contract/record-protection.ts";
 import { describeConfigs } from "#protocol/apis/32-describe-configs.ts";
 import { resourceTypes } from "#protocol/resource-types.ts";
 import { mirrorTopics } from "../../client/admin/mirror-requests.ts";
@@ -118,7 +119,8 @@ export class TopicCopier {
         return local?.mirror && local.mirror.state !== "checking" ? [{ ...topic, config: local.copiedConfig }] : [];
       }
       const values = result.configs.flatMap(({ name, value }) => (value === null ? [] : [[name, value] as const]));
-      const { config, problems } = copiedConfigOf(Object.fromEntries(values), mirrored.get(topic.name)?.copiedConfig);
+      const effective = Object.fromEntries(values);
+      const { config, problems } = copiedConfigOf(effective, mirrored.get(topic.name)?.copiedConfig);
       if (problems.length > 0) {
         const message = `${problems.join("; ")}; a value that you set in the target takes precedence`;
         issues.push({
@@ -127,7 +129,7 @@ export class TopicCopier {
           isExpected: true,
         });
       }
-      return [{ ...topic, config }];
+      return [{ ...topic, config, isSynced: syncsEachRecord(effective) }];
     });
   }
 

@@ -1,5 +1,6 @@
 import { canonicalTopicConfig } from "#contract/config-validation.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
+import { FLUSH_MESSAGES_KEY, syncsEachRecord } from "#contract/record-protection.ts";
 import { configsByTopic, settingsOf } from "../check/topic-survey.ts";
 import { targetStatus } from "../metadata/clusters.ts";
 import { copiedConfigOf, omitsSettings } from "../metadata/topic-plan.ts";
@@ -25,7 +26,24 @@ export async function readConfigs(
   );
 }
 
-function differencesOf({ name, mirror, copiedConfig }: TopicPair["target"], configs: Both<ConfigMap>): Difference[] {
+/** A copy that can lose acknowledged records, unlike its source, fails the verification even with a local value. */
+export function syncDifferences(topic: TopicPair["target"], configs: Both<ConfigMap>): Difference[] {
+  if (!syncsEachRecord(configs.source) || syncsEachRecord(configs.target)) return [];
+  const { name, mirror, flushMessages } = topic;
+  const subject = { kind: "setting", name } as const;
+  const message = `${FLUSH_MESSAGES_KEY} is 1 in the source, and ${configs.target[FLUSH_MESSAGES_KEY]} in the target`;
+  const unsynced = (cause: string): Difference[] => [
+    different(subject, "SettingDiffers", { message, remedy: `${cause}; set ${FLUSH_MESSAGES_KEY}=1 in the target` }),
+  ];
+  if (mirror === null) return unsynced("settings are not copied after the promotion");
+  if (flushMessages === undefined) return unsynced("a controller or broker before 0.8.0 cannot copy this setting");
+  if (flushMessages !== "") return unsynced("the topic's own value takes precedence");
+  const remedy = "check with `tidemark mirror status` that a mirror of 0.8.0 or later selects it, or raise --timeout";
+  return [{ ...different(subject, "SettingDiffers", { message, remedy }), isPending: mirror.failure === undefined }];
+}
+
+function differencesOf(topic: TopicPair["target"], configs: Both<ConfigMap>): Difference[] {
+  const { name, mirror, copiedConfig } = topic;
   const subject = { kind: "setting", name } as const;
   const { config, problems } = copiedConfigOf(configs.source, copiedConfig);
   const values = Object.entries(config).flatMap(([key, wanted]) => {
@@ -39,7 +57,8 @@ function differencesOf({ name, mirror, copiedConfig }: TopicPair["target"], conf
     if (mirror === null) return different(subject, "SettingDiffers", { message, remedy });
     return { ...pending(subject, "SettingDiffers", message), isPending: mirror.failure === undefined };
   });
-  return [...values, ...problems.map((problem) => documented(subject, "SubstitutedSetting", problem))];
+  const substitutes = problems.map((problem) => documented(subject, "SubstitutedSetting", problem));
+  return [...values, ...syncDifferences(topic, configs), ...substitutes];
 }
 
 export const settingDifferences = (verification: Verification, pairs: readonly TopicPair[]): Promise<Difference[]> =>

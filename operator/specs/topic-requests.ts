@@ -1,7 +1,7 @@
 // The requests that make a topic match its Topic. The operator and `tidemark up` both send them.
 import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
 import type { AdminRequest, ConfigChange } from "#contract/admin-calls.ts";
-import { hasSource, sourceConfigOf } from "#contract/kept-config.ts";
+import { hasSource, isKeptByMirror, sourceConfigOf } from "#contract/kept-config.ts";
 import { isProtectingKey, retainsLess } from "#contract/record-deletion-risk.ts";
 import { KEEPABLE_KEYS } from "#contract/record-protection.ts";
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
@@ -118,7 +118,7 @@ export function managedKeys(spec: TopicSpec, row: TopicRow): string[] {
  */
 function isKept(row: TopicRow, key: string): boolean {
   const { config, copiedConfig = {}, mirror } = row;
-  if (!Object.hasOwn(copiedConfig, key)) return false;
+  if (!Object.hasOwn(copiedConfig, key)) return isKeptByMirror(row, key);
   if (mirror === undefined || config[key] === copiedConfig[key] || !(key in sourceConfigOf(row))) return true;
   return isProtectingKey(key) && retainsLess(key, { before: config, after: copiedConfig });
 }

@@ -83,7 +83,7 @@ beforeAll(async () => {
   )!;
   writeFileSync(inSource("admin.auth"), `${user}:${password}`);
   for (const name of ["orders", "deleted", "failed", "recreated", "promoted"]) await source.create(name);
-  await source.create("wide", 5);
+  await source.create("wide", 5, { "flush.messages": "1" });
   // These batches are larger than a sample, and displace each other in a response.
   const large = linesOf(50).map((line) => line.padEnd(40_000, "x"));
   await Promise.all([source.produce("orders", linesOf(9)), source.produce("promoted", linesOf(3))]);
@@ -114,6 +114,7 @@ test("the command waits for the mirror, and exits with 0", async () => {
   const result = await target.json("mirror", "verify", ...everything(), "--timeout", "80");
   const compared = { topics: 6, partitions: 10, groups: 2, subjects: 1 };
   expect(result).toMatchObject({ isVerified: true, compared, differences: [], unverified: [] });
+  expect((await mirrorStatus(target.admin, ["wide"]))?.topics[0]?.flushMessages).toBe("1");
 });
 
 test("after a promotion, only records that are written to the source are a difference", async () => {

@@ -238,6 +238,16 @@ test("DescribeMirror omits the kept settings that the controller accepts from no
   expect(JSON.parse(topics[0]!.copiedConfig)).toEqual({ "retention.ms": "-1" });
 });
 
+test("DescribeMirror reports flush.messages only if the controller can copy it", async () => {
+  const reported = async () =>
+    (await alone.client.request(describeMirror, 1, { topics: null })).topics[0]!.flushMessages;
+  expect(await reported()).toBe("");
+  alone.broker.apply({ topics: [{ ...alone.broker.image.topicByName("t")!, config: { "flush.messages": "5" } }] });
+  expect(await reported()).toBe("5");
+  alone.broker.controllerFeatures = [];
+  expect(await reported()).toBeNull();
+});
+
 describe("the local transaction coordinator", () => {
   const transactionalId = "x";
   const init = () => settled(alone.client.request(initProducerId, 5, { transactionalId, transactionTimeoutMs: 9000 }));

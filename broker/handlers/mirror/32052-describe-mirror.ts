@@ -1,5 +1,7 @@
+import { MIRRORED_SYNC_FEATURE } from "#contract/features.ts";
 import { sourceConfigOf } from "#contract/kept-config.ts";
 import { type TopicMirror, withShownFailure } from "#contract/mirror.ts";
+import { FLUSH_MESSAGES_KEY } from "#contract/record-protection.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import {
   type DescribeMirrorRequest,
@@ -29,6 +31,7 @@ function describe(request: DescribeMirrorRequest, call: Call<DescribeMirrorRespo
   );
   const inVersion = (mirror: TopicMirror): TopicMirror =>
     call.header.apiVersion === 0 ? withShownFailure(mirror) : mirror;
+  const copiesSync = broker.controllerHas(MIRRORED_SYNC_FEATURE);
   call.answer({
     throttleTimeMs: 0,
     topics: rows.map((row) => ({
@@ -40,6 +43,7 @@ function describe(request: DescribeMirrorRequest, call: Call<DescribeMirrorRespo
       copiedConfig: JSON.stringify(sourceConfigOf(row)),
       ledPartitions: row.mirror === undefined ? [] : ledPartitionsOf(broker, row),
       closedEnds: row.closedLogs?.map(({ logEnd }) => logEnd) ?? [],
+      flushMessages: copiesSync ? (row.config[FLUSH_MESSAGES_KEY] ?? "") : null,
     })),
     promotions: promotions.map((row) => JSON.stringify(row)),
   });

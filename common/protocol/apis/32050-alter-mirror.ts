@@ -38,6 +38,8 @@ const request = {
     sourceTopicId: topicId,
     partitionCount: int32,
     configs: array({ name: string, value: string }),
+    /** See `SourceTopic.isSynced`. */
+    isSynced: boolean.default(false).tagged(0),
   }).default([]),
   /** Local ids, for `drain` and `close`. */
   topicIds: array(topicId).default([]),

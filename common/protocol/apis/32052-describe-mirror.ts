@@ -42,6 +42,8 @@ const response = {
     }),
     /** By partition, the log end after the markers of the promotion. Empty before it. */
     closedEnds: array(offset).default([]).tagged(0),
+    /** The topic's own `flush.messages`; empty if it has none. Null if this broker or its controller cannot copy it. */
+    flushMessages: string.nullable().default(null).tagged(1),
   }),
   /** Each is a `PromotionRow`. Its topic may have been deleted. */
   promotions: array(string),

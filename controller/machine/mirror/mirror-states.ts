@@ -1,5 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicId } from "#base/ids.ts";
+import { withListedSync } from "#contract/kept-config.ts";
 import { missedOffsetsOf, withGap } from "#contract/mirror-gaps.ts";
 import {
   isRecoverable,
@@ -78,7 +79,7 @@ export function promoteMirrors(state: State, { topics, isForced, timeMs }: Reque
     const { sourceClusterId, sourceTopicId, gaps } = mirror;
     const missed = gaps && { missedOffsets: missedOffsetsOf(gaps) };
     rows.push({ sourceClusterId, sourceTopicId, name, topicId, timeMs, isForced, ...missed });
-    return { ...withoutMirror(topic), closedLogs };
+    return { ...withoutMirror(withListedSync(topic)), closedLogs };
   });
   return responded(rows.length === 0 ? [] : [{ kind: "promotions", rows }, ...changes], results);
 }

@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicId } from "#base/ids.ts";
 import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
+import type { ConfigMap } from "#contract/config-values.ts";
 import { isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
 import {
   isRecoverable,
@@ -12,6 +13,7 @@ import {
   type SourceTopic,
   type Tenancy,
 } from "#contract/mirror.ts";
+import { FLUSH_MESSAGES_KEY } from "#contract/record-protection.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { MIN_ISR_KEY } from "#contract/size-defaults.ts";
 import { REMOTE_STORAGE_KEY } from "#contract/tiering-conflict.ts";
@@ -29,7 +31,7 @@ import { accepted, rejected, responded } from "./outcomes.ts";
 import { ungrantedTenant } from "./tenants.ts";
 
 /** These describe the local replicas, and partitions' rows depend on them. */
-const LOCAL_KEYS: readonly string[] = [MIN_ISR_KEY, "flush.messages", REMOTE_STORAGE_KEY];
+const LOCAL_KEYS: readonly string[] = [MIN_ISR_KEY, FLUSH_MESSAGES_KEY, REMOTE_STORAGE_KEY];
 
 /** The decision so far. */
 interface Work {
@@ -102,7 +104,8 @@ function sourceProblem({ promotions }: State, source: SourceTopic): MirrorOutcom
 
 function createMirror({ draft, memory, start, add }: Work, source: SourceTopic, topicId: TopicId): MirrorOutcome {
   const { name, partitionCount, config } = source;
-  const wanted = { name, partitionCount, replicationFactor: -1, assignments: null, config };
+  const own = withSourceSync(config, source);
+  const wanted = { name, partitionCount, replicationFactor: -1, assignments: null, config: own };
   const created = nameProblem(draft, name) ?? create(draft, wanted, { topicId, start, memory });
   if ("errorCode" in created) return rejected(created.errorCode, created.errorMessage);
   const last = created.changes.pop();
@@ -141,7 +144,7 @@ function emptinessProblem(topic: TopicRow, check: LogCheck | undefined): MirrorO
   return check?.logs === "empty" && check.topic === topic ? null : unchecked(topic);
 }
 
-/** Brings a mirrored topic up to date, or resumes it. Partitions are added even if the settings are rejected. */
+/** Brings a mirrored topic up to date, or resumes it. Partitions and syncing follow even if other settings fail. */
 function follow({ draft, memory, start, add }: Work, topic: TopicRow, source: SourceTopic): MirrorOutcome {
   const { name, topicId, mirror } = topic;
   assert(mirror !== undefined, "only a mirrored topic follows its source");
@@ -153,8 +156,11 @@ function follow({ draft, memory, start, add }: Work, topic: TopicRow, source: So
     add([{ kind: "topic", row: { ...topic, mirror: resumed } }]);
   }
   if (mirror.failure !== undefined || mirror.state === "closing") return accepted(topicId);
-  const row = withCopiedConfig(draft, topic, source);
-  if (typeof row !== "string" && row !== topic) add([{ kind: "topic", row }]);
+  const config = withSourceSync(topic.config, source);
+  const synced = config === topic.config ? topic : { ...topic, config };
+  const row = withCopiedConfig(draft, synced, source);
+  const next = typeof row === "string" ? synced : row;
+  if (next !== topic) add([{ kind: "topic", row: next }]);
   if (source.partitionCount > topic.partitionCount) {
     const grown = grow(draft, { name, totalCount: source.partitionCount, assignments: null }, { start, memory });
     if ("errorCode" in grown) return rejected(grown.errorCode, grown.errorMessage, topicId);
@@ -162,6 +168,10 @@ function follow({ draft, memory, start, add }: Work, topic: TopicRow, source: So
   }
   return typeof row === "string" ? rejected(kafkaErrors.INVALID_CONFIG, row, topicId) : accepted(topicId);
 }
+
+/** Syncing only ever begins, so no partition's `synced` has to be cleared. A local value takes precedence. */
+const withSourceSync = (config: ConfigMap, { isSynced }: SourceTopic): ConfigMap =>
+  isSynced === true && !(FLUSH_MESSAGES_KEY in config) ? { ...config, [FLUSH_MESSAGES_KEY]: "1" } : config;
 
 /** The row with the source's settings, except for those that were set locally; or why it cannot have them. */
 function withCopiedConfig(state: State, topic: TopicRow, source: SourceTopic): TopicRow | string {

@@ -157,12 +157,19 @@ test("a mirrored topic keeps a local retention that is longer than its source's"
   expect(keptIn(world)).toEqual({ "retention.ms": "-1" });
 });
 
+test("a Topic that adopts a mirrored topic keeps flush.messages=1 without listing it", async () => {
+  const mirror = { sourceClusterId: "old", sourceTopicId: idOf("b"), state: "copying" } as const;
+  const world = await withRow({ config: { "flush.messages": "1" }, copiedConfig: {}, mirror });
+  await put(world);
+  expect([keptIn(world), rowOf(world).copiedConfig]).toEqual([{ "flush.messages": "1" }, {}]);
+});
+
 test("a mirrored topic keeps a setting that no mirror copies, until its Topic lists it", async () => {
   const mirror = { sourceClusterId: "old", sourceTopicId: idOf("b"), state: "copying" } as const;
   const copiedConfig = { "retention.ms": "5" };
-  const world = await withRow({ config: { ...copiedConfig, "flush.messages": "1" }, copiedConfig, mirror });
+  const world = await withRow({ config: { ...copiedConfig, "flush.ms": "1" }, copiedConfig, mirror });
   await put(world);
-  expect(keptIn(world)).toEqual({ ...copiedConfig, "flush.messages": "1" });
-  await put(world, { config: { ...copiedConfig, "flush.messages": "1" } });
+  expect(keptIn(world)).toEqual({ ...copiedConfig, "flush.ms": "1" });
+  await put(world, { config: { ...copiedConfig, "flush.ms": "1" } });
   expect(rowOf(world).copiedConfig).toEqual(copiedConfig);
 });
