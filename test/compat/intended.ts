@@ -108,6 +108,11 @@ export const corrected: readonly Corrected[] = [
     test: "broker/dead-letters/dead-letter-writer.test.ts",
   },
   {
+    title: "A mirror copies `flush.messages=1`",
+    reason: "A promoted copy of a synced topic acknowledged records before it had synced them.",
+    test: "controller/mirroring.test.ts",
+  },
+  {
     title: "`mirror wait-group` and `mirror verify` compare the configs of share groups",
     reason: "A moved group archived records without dead letters, skipped records or read aborted ones.",
     test: "test/e2e/mirror-group-configs.test.ts",
