@@ -161,9 +161,10 @@ export function heldSizeOf(observed: ClusterObserved): string | null {
   const hasWrongClass = unbound.some((claim) => !hasClass(claim, cluster.spec.storage?.storageClass ?? null));
   const isProven = claims.some((claim) => Math.min(amount(claim.requested), amount(claim.capacity)) >= amount(size));
   if (hasWrongClass || !isProven) return null;
+  // A recovery of the metadata may need the broker of an unbound PVC, and the sizes are unknown until it ends.
+  if (unbound.length > 0 && ["blocked", "recovering"].includes(observed.status?.condition ?? "")) return null;
   const status = activeControllerStatus(observed);
-  // The controller may need the broker of an unbound PVC to become active.
-  if (status === null || replicaBytes === null) return unbound.length === 0 ? size : null;
+  if (status === null || replicaBytes === null) return size;
   const regular = idsBetween(0, cluster.spec.replicas);
   const missing = regular.filter((id) => claimOfBroker(observed, id) === undefined);
   return sizeProblem(observed, status, [...shrinkingOf(observed, regular), ...missing]) === null ? null : size;

@@ -60,6 +60,19 @@ describe("a size that cannot hold a broker's replicas", () => {
     await world.until(() => world.deleted.includes(1) && world.nodes.claim(1)?.isPending === false);
     expect(world.volumes).toEqual(["local 2Gi", "local 2Gi"]);
   });
+
+  test("does not apply to an unbound successor when the operator fails over", async () => {
+    const world = await started([0, 1]);
+    resize(world, "1Mi");
+    await world.until("Set spec.storage.size to 2Mi or more");
+    world.nodes.cordon(world.nodes.names);
+    world.loseNodeOf(1);
+    world.nodes.deleteClaim(1);
+    await world.until(() => world.nodes.claim(1)?.isPending === true);
+    await world.takeOver();
+    await world.pass(REPORT_MS);
+    expect([templateSizeOf(world), world.nodes.claim(1)?.requested]).toEqual(["2Gi", "2Gi"]);
+  });
 });
 
 describe("temporary brokers whose replicas no longer fit into the new volumes", () => {
