@@ -7,7 +7,7 @@ import { activeControllerStatus, type ClusterObserved } from "../observation/clu
 import { currentSizeOf, sizeLimitFieldOf } from "../plans/current-size.ts";
 import { claimTemplateOf } from "../plans/stateful-set-plan.ts";
 import { amount, hasClass } from "../plans/storage-plan.ts";
-import { claimOfBroker, isReplacementRequested } from "./outdated-volumes.ts";
+import { claimOfBroker, mayReplaceVolumes } from "./outdated-volumes.ts";
 import { idsBetween } from "./replacement-step.ts";
 
 /* Whether the brokers of a replacement have somewhere to go. The scheduler decides, so this predicts its choice. */
@@ -155,7 +155,7 @@ export const shrinkingOf = (observed: ClusterObserved, brokers: readonly number[
 export function heldSizeOf(observed: ClusterObserved): string | null {
   const { cluster, claims, statefulSet, replicaBytes } = observed;
   const size = claimTemplateOf(statefulSet)?.size ?? null;
-  if (!isReplacementRequested(cluster) || amount(size) <= amount(currentSizeOf(observed))) return null;
+  if (amount(size) <= amount(currentSizeOf(observed)) || !mayReplaceVolumes(observed)) return null;
   // A template that no volume can satisfy must not outlast the correction of the spec.
   const unbound = claims.filter(({ isEmpty, temporaryFor }) => isEmpty && temporaryFor === undefined);
   const hasWrongClass = unbound.some((claim) => !hasClass(claim, cluster.spec.storage?.storageClass ?? null));

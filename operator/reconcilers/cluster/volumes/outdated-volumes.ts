@@ -32,6 +32,13 @@ const isOptedIn = ({ spec }: ClusterResource): boolean => spec.storage?.replaceO
 export const isReplacementRequested = (cluster: ClusterResource): boolean =>
   isOptedIn(cluster) || retiredNodesOf(cluster).length > 0;
 
+/** Like `isReplacementRequested`, but false if only retired nodes without volumes are left in the annotation. */
+export function mayReplaceVolumes(observed: ClusterObserved): boolean {
+  const { cluster, nodes } = observed;
+  const isRetiring = nodes.failure !== null || nodes.retiredClaims.size > 0 || temporaryClaims(observed).length > 0;
+  return isOptedIn(cluster) || (isReplacementRequested(cluster) && isRetiring);
+}
+
 /** A hash of the settings that decide which volumes are outdated. */
 export const requestOf = (cluster: ClusterResource): string =>
   hashOf([

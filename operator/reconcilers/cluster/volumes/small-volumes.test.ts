@@ -73,6 +73,14 @@ describe("a size that cannot hold a broker's replicas", () => {
     await world.pass(REPORT_MS);
     expect([templateSizeOf(world), world.nodes.claim(1)?.requested]).toEqual(["2Gi", "2Gi"]);
   });
+
+  test("reports no replacement merely because a retired node without volumes is still listed", async () => {
+    const world = await started([0, 1]);
+    world.retire("c1");
+    world.edit({ storage: { ...LOCAL_STORAGE, size: "1Mi" } });
+    await world.finish();
+    expect(world.state("StorageResized")).toContain("True DiffersFromSpec");
+  });
 });
 
 describe("temporary brokers whose replicas no longer fit into the new volumes", () => {
