@@ -89,7 +89,7 @@ function templateState(findings: StorageFindings): ConditionState | null {
   const { hasOldTemplate, heldSize, wanted, isRemade, recreationRefusal } = findings;
   if (!hasOldTemplate) return null;
   if (heldSize !== null) {
-    const message = `New volumes keep the size ${heldSize} until the replicas are known to fit into ${wanted}.`;
+    const message = `The claim template keeps size ${heldSize} until the replicas are known to fit into ${wanted}.`;
     return condition("False", "ReplacingVolumes", `${message} ${keepingAdvice(findings) ?? ""}`.trimEnd());
   }
   if (!isRemade || recreationRefusal === undefined) {

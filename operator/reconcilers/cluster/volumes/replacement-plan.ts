@@ -115,7 +115,7 @@ function nextStep(situation: Situation, members: readonly Member[]): Step {
   return (areNeeded ? waiting : null) ?? removeTemporaryBrokers(situation);
 }
 
-/** A removal that has started completes, even if there is new work, unless only new volumes can take the replicas. */
+/** A removal that has started completes, even if there is new work, unless the replicas need new volumes. */
 function continueRemoval(situation: Situation): Step {
   const { status, outdated } = situation;
   const lacksSpace =

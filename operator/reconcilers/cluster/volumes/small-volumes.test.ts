@@ -54,7 +54,7 @@ describe("a size that cannot hold a broker's replicas", () => {
     await world.takeOver();
     await world.pass(3000);
     expect(templateSizeOf(world)).toBe("2Gi");
-    expect(world.state("StorageResized")).toContain("New volumes keep the size 2Gi");
+    expect(world.state("StorageResized")).toContain("The claim template keeps size 2Gi");
     world.loseNodeOf(1);
     world.nodes.deleteClaim(1);
     await world.until(() => world.deleted.includes(1) && world.nodes.claim(1)?.isPending === false);
