@@ -15,6 +15,8 @@ export interface Loss {
   readonly random: SeededRandom;
   /** Probability that one sector, or one change of a folder, reached the platter by itself. */
   readonly keptShare: number;
+  /** Probability that a file's new size reached the platter without its bytes, as on ext4. Omitted: 0. */
+  readonly keptSizeShare?: number;
 }
 
 const NO_RANGES: readonly ByteRange[] = [];
@@ -196,10 +198,13 @@ export class FileNode {
 
   /** The power went: unsynced sectors are kept or lost one by one, and the page cache is what the platter has. */
   losePower(loss: Loss): void {
-    const { random, keptShare } = loss;
+    const { random, keptShare, keptSizeShare = 0 } = loss;
     for (const change of this.#changes) {
       if (change.kind === "truncate" && !random.chance(keptShare)) continue;
       this.#toPlatter(change, () => random.chance(keptShare));
+    }
+    if (this.sizeBytes > this.#platterBytes && keptSizeShare > 0 && random.chance(keptSizeShare)) {
+      this.#toPlatter({ kind: "truncate", sizeBytes: this.sizeBytes }, () => true);
     }
     this.#syncedCount += this.#changes.length;
     this.#changes = [];

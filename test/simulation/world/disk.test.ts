@@ -104,6 +104,17 @@ test("a sync covers what was written before it began, and nothing later", async 
   expect(text(one.volume.file("a.log")?.content)).toBe("first");
 });
 
+test("a power loss can keep the size of a file without its unsynced bytes", async () => {
+  const one = world();
+  const file = await create(one, "a.log");
+  await one.settle(one.disk.syncFolder(""));
+  await one.settle(file.write([bytes("first")], 0));
+  await one.settle(file.sync());
+  await one.settle(file.write([bytes("lost")], 5));
+  one.volume.losePower({ random: one.random, keptShare: 0, keptSizeShare: 1 });
+  expect(text(one.volume.file("a.log")?.content)).toBe("first\0\0\0\0");
+});
+
 test("damage during a sync does not keep a write from the platter", async () => {
   const one = world();
   const file = await create(one, "a.log");
