@@ -62,6 +62,22 @@ test("a power loss changes the boot id, and the bytes that survive it are durabl
   expect(contents()).toEqual({ log: "a" });
 });
 
+test("a file can keep its size, with zeros in each sector that was not written back completely", () => {
+  run(`await (await append("log", "synced")).sync(); await append("log", "a".repeat(1100));`);
+  expect(machine.losePower(() => 600, { keepsSize: () => true })).toMatchObject([{ zeroedBytes: 594 }]);
+  expect(contents()).toEqual({ log: "synced".padEnd(512, "a").padEnd(1106, "\0") });
+});
+
+test("the sectors of an overwrite can reach the disk out of order", () => {
+  run(`
+    const file = await append("ring", ".".repeat(1024));
+    await file.sync();
+    await file.write([Buffer.alloc(1024, "a")], 0);`);
+  const fates = [false, true];
+  machine.losePower(() => 0, { keepsSector: () => fates.shift()! });
+  expect(contents()).toEqual({ ring: ".".repeat(512) + "a".repeat(512) });
+});
+
 const PREWRITTEN = `
   const file = await append("ring", "........");
   await file.sync();

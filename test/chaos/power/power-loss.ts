@@ -7,6 +7,7 @@ import { untilEachCommits } from "../../harness/histories/workload.ts";
 import type { SeededRandom } from "../../harness/random.ts";
 import type { ChaosCluster } from "../cluster.ts";
 import { kindOf } from "../damaged-byte.ts";
+import { randomTearing } from "./machine.ts";
 
 /** Long enough for an election without the next broker, and far below the time for which an election must wait. */
 const RETURN_GAP_MS_MAX = 2500;
@@ -54,12 +55,11 @@ export class PowerLoss {
     await Promise.all(ids.map((id) => brokers[id]!.stop("SIGKILL")));
     const writtenBack = (unsyncedBytes: number): number =>
       random.chance(TORN_SHARE) ? random.below(unsyncedBytes) : 0;
-    for (const lost of ids.flatMap((id) => machines[id]!.losePower(writtenBack))) {
-      const { file, keptBytes, droppedBytes, revertedBytes } = lost;
-      this.#cluster.note(
-        `power loss reverted ${revertedBytes} bytes of ${file}, and dropped ${droppedBytes} after byte ${keptBytes}`,
-      );
-      if (kindOf(file) === ".log") this.droppedSegmentBytes += droppedBytes;
+    for (const lost of ids.flatMap((id) => machines[id]!.losePower(writtenBack, randomTearing(random)))) {
+      const { file, keptBytes, droppedBytes, zeroedBytes, revertedBytes } = lost;
+      const end = `zeroed ${zeroedBytes}, and dropped ${droppedBytes} after byte ${keptBytes}`;
+      this.#cluster.note(`power loss reverted ${revertedBytes} bytes of ${file}, ${end}`);
+      if (kindOf(file) === ".log") this.droppedSegmentBytes += droppedBytes + zeroedBytes;
     }
   }
 

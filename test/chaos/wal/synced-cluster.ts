@@ -8,7 +8,7 @@ import { root } from "../../harness/root.ts";
 import { makeTopic } from "../../harness/systems/system.ts";
 import { ChaosCluster } from "../cluster.ts";
 import type { Member } from "../member.ts";
-import type { LostBytes, WrittenBack } from "../power/machine.ts";
+import type { LostBytes, Tearing, WrittenBack } from "../power/machine.ts";
 import { BUSY_PARTITIONS, BUSY_TOPIC, LedgerLoad } from "./ledger-load.ts";
 import { walMembersOf } from "./stored-wal.ts";
 
@@ -101,13 +101,14 @@ export class SyncedCluster {
   }
 
   /** On all brokers at once. */
-  async losePower({ stalls, writtenBack }: { stalls: boolean; writtenBack: WrittenBack }): Promise<LostBytes[]> {
+  async losePower(loss: { stalls: boolean; writtenBack: WrittenBack } & Tearing): Promise<LostBytes[]> {
+    const { stalls, writtenBack } = loss;
     const { brokers, machines } = this.cluster;
     if (stalls) {
       for (const machine of machines) machine.stallFlushes();
       await sleep(STALL_MS);
     }
     await Promise.all(brokers.map((broker) => broker.stop("SIGKILL")));
-    return machines.flatMap((machine) => machine.losePower(writtenBack));
+    return machines.flatMap((machine) => machine.losePower(writtenBack, loss));
   }
 }
