@@ -219,7 +219,7 @@ export class Broker {
 
   #registration(): Registration {
     assert(this.#running !== null, "registration comes after recovery");
-    const { folder, damaged } = this.#running;
+    const { folder, damaged, torn } = this.#running;
     const { brokerId, clusterId, endpoints, http, rack, host, heapLimitBytes, release } = this.#setup;
     const { version } = this.#metadata.newest;
     // An older version drops the row fields that it does not know. If it stored the metadata, the registration omits
@@ -245,6 +245,7 @@ export class Broker {
       predecessors: folder.predecessors,
       hasIoErrorMark: folder.hasIoErrorMark,
       damaged,
+      ...(torn.length === 0 ? {} : { torn }),
       ...(this.#metadata.isVerified || version === null
         ? { metadataVersion: version, metadataWriter: writer }
         : { metadataVersion: null, unverifiedMetadataVersion: version }),

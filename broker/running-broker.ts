@@ -129,6 +129,8 @@ export class RunningBroker {
   readonly backup: BackupService | null;
   /** Partitions that have lost records or their directory. Every registration reports them to the controller. */
   damaged: readonly PartitionName[] = [];
+  /** Those of `damaged` that have only a tear. */
+  torn: readonly PartitionName[] = [];
   readonly #base: BrokerBase;
   readonly #wal: LogFolders["wal"];
   readonly #config: EffectiveConfig;
@@ -154,9 +156,10 @@ export class RunningBroker {
     const earlierRows = earlier && { ...earlier, partitions };
     const broker = new RunningBroker(base, folder, { earlierRows, newRemote, newRegistry: await loadRegistry(base) });
     await broker.setAside.load();
-    const damaged = await undisturbed(disk, () => broker.replicas.recover());
-    folder.noteIncomplete([...damaged, ...broker.#missingPartitions()]);
+    await undisturbed(disk, () => broker.replicas.recover());
+    folder.noteIncomplete(broker.#missingPartitions());
     broker.damaged = folder.unreported;
+    broker.torn = folder.torn;
     // The stored configuration is lost, so any topic may have `flush.messages=1`: sync every log.
     if (base.metadata.wasDamaged) for (const { log } of broker.replicas.replicas()) await log.flush();
     await broker.authentication?.issuers.load();

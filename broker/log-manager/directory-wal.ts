@@ -47,8 +47,12 @@ export async function replayAtStart(
     fileIds,
     isListed: stored !== null,
     hasPageCache: folder.hasPageCache,
+    mayBeTorn: folder.mayBeTorn,
     topicIds: new Map(partitions.map((one) => [one.folder, one.refusal === null ? one.topicId : null])),
-    noteIncomplete: (logs) => folder.noteIncomplete(logs.map(({ topicId, partition }) => ({ topicId, partition }))),
+    noteIncomplete: (logs, reason) => {
+      const names = logs.map(({ topicId, partition }) => ({ topicId, partition }));
+      folder.noteIncomplete(names, reason);
+    },
     // Recovery then need not write these records a second time.
     noteSynced: (member, endOffset) => {
       const known = folder.checkpointOf(member.folder);

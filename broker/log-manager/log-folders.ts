@@ -56,8 +56,11 @@ export interface LogFoldersPorts {
 
 type Opening = Pick<
   OpenOptions,
-  "config" | "isCleanStart" | "hasPageCache" | "hasFailed" | "isIdKnown" | "summary" | "leaderEpochMax"
+  "config" | "isCleanStart" | "hasPageCache" | "hasFailed" | "mayBeTorn" | "isIdKnown" | "summary" | "leaderEpochMax"
 >;
+
+/** `mayLackSynced`: recovery has found a fault that no tear explains. */
+type OpenedPartition = StoredPartition & { readonly mayLackSynced: boolean };
 
 /** The partitions of one data folder, for replication to open, remove and checkpoint. */
 export class LogFolders implements LogStore {
@@ -164,11 +167,13 @@ export class LogFolders implements LogStore {
     }
     const known = { wasOpened: this.#folder.wasOpened(folder), checkpoint: this.#folder.checkpointOf(folder) };
     const { isUnchecked, ...previous } = previousRunOf(this.#folder, known);
-    const opening = { config, ...previous, isIdKnown: true, summary };
-    const stored = await this.#open({ topic, topicId, partition }, opening);
+    const mayBeTorn = this.#folder.mayBeTorn && known.wasOpened;
+    const opening = { config, ...previous, mayBeTorn, isIdKnown: true, summary };
+    const { mayLackSynced, ...stored } = await this.#open({ topic, topicId, partition }, opening);
+    if (mayLackSynced) this.#folder.ruleOutTear({ topicId, partition });
     if (!stored.isDamaged && !isUnchecked) return stored;
     this.#folder.noteDamage(folder);
-    this.#folder.noteIncomplete([{ topicId, partition }]);
+    this.#folder.noteIncomplete([{ topicId, partition }], { isTorn: !mayLackSynced });
     return { ...stored, isDamaged: true };
   }
 
@@ -235,7 +240,7 @@ export class LogFolders implements LogStore {
     for (const name of names.toReversed()) await this.#shared.quarantine.keep(folder, { name });
   }
 
-  async #open(name: StoredName, opening: Opening): Promise<StoredPartition> {
+  async #open(name: StoredName, opening: Opening): Promise<OpenedPartition> {
     const { topic, topicId, partition } = name;
     const folder = folderOf(topic, partition);
     if (opening.hasFailed === true && opening.isIdKnown !== true) await this.#folder.restoreTopicId(folder, topicId);
@@ -261,8 +266,15 @@ export class LogFolders implements LogStore {
     this.#folder.noteOpened(folder, { isOpen: true });
     this.#forgetFailure(folder);
     const promised = stored?.highWatermark ?? FIRST_OFFSET;
-    const isDamaged = recovery.isDamaged || log.logEnd < promised || (stored !== null && hasImpossibleStart(stored));
+    const contradictsCheckpoint = log.logEnd < promised || (stored !== null && hasImpossibleStart(stored));
+    const isDamaged = recovery.isDamaged || contradictsCheckpoint;
     const opened = checkpointAfterRecovery(log, stored);
+    const mayLackSynced =
+      (recovery.isDamaged && recovery.isTorn !== true) ||
+      contradictsCheckpoint ||
+      (known !== null && stored?.isVerified !== true) ||
+      opened.missingEnd !== undefined ||
+      log.damage.ranges.length > 0;
     this.#folder.noteCheckpoint(folder, opened);
     if (recovery.cutBytes > 0 || isDamaged) {
       logger.warn("log truncated during recovery", {
@@ -273,7 +285,8 @@ export class LogFolders implements LogStore {
       });
     }
     const { highWatermark, missingEnd, isStartConfirmed, lastDeleted } = opened;
-    return { topic, topicId, partition, log, highWatermark, missingEnd, isDamaged, isStartConfirmed, lastDeleted };
+    const marks = { highWatermark, missingEnd, isStartConfirmed, lastDeleted };
+    return { topic, topicId, partition, log, ...marks, isDamaged, mayLackSynced };
   }
 
   #forgetFailure(folder: string): void {

@@ -5,7 +5,7 @@ import type { BrokerEpoch, BrokerId, TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import type { SlabPool } from "#base/slab-pool.ts";
-import type { PartitionName, ReplicaDirective } from "#contract/control.ts";
+import type { ReplicaDirective } from "#contract/control.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { LogConfig } from "../storage/log-config.ts";
@@ -152,10 +152,9 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   }
 
   /** Opens and recovers the logs on disk. Await it before registration, which lists the damaged partitions. */
-  async recover(): Promise<PartitionName[]> {
+  async recover(): Promise<void> {
     const found = await this.#options.logs.recover((topic) => this.#options.logConfig(topic));
     for (const stored of found) this.#directories.add(stored);
-    return found.filter((stored) => stored.isDamaged).map(({ topicId, partition }) => ({ topicId, partition }));
   }
 
   /** Starts all periodic work. */

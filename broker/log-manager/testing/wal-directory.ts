@@ -83,6 +83,11 @@ export class WalDirectory {
     return this.folder.unreported.map(({ partition }) => partition).sort((one, other) => one - other);
   }
 
+  /** Those of `incomplete` that it would report as torn. */
+  get torn(): number[] {
+    return this.folder.torn.map(({ partition }) => partition).sort((one, other) => one - other);
+  }
+
   /** Resolves when the record may be acknowledged, or its log has failed. */
   async append(partition: number, value: string, epoch = 0): Promise<void> {
     const log = this.logs[partition]!;

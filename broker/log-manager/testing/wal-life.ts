@@ -132,8 +132,8 @@ class WalLife {
   async #check(): Promise<void> {
     const directory = this.#directory;
     assert((await directory.walFiles()).length === 0, "a start leaves no write-ahead log");
-    const isCalledTorn = directory.warnings.some((message) => message.includes("log is torn or damaged"));
-    assert(this.#mayBeTorn || !isCalledTorn, "the write-ahead log is intact unless a commit was in flight");
+    const isCalledDamaged = directory.warnings.some((message) => message.includes("log is torn or damaged"));
+    assert(!isCalledDamaged, "a crash can only tear the last commit of the write-ahead log");
     for (const partition of directory.incomplete) {
       const hasCause = this.#mayBeTorn || this.#partitions[partition]!.cause !== null;
       assert(hasCause, `partition ${partition} is reported as incomplete without a cause`);

@@ -3,7 +3,7 @@ import { crc32c } from "#base/crc32c.ts";
 import type { LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
 import type { DeletedPrefix } from "#base/log-prefix.ts";
 import { type Check, list, nullable, object, optional, text, whole } from "#base/shape.ts";
-import { type DirectoryState, directoryStateShape } from "./directory-record.ts";
+import { type DirectoryState, directoryStateShape, type StoredPartitionName } from "./directory-record.ts";
 import { type Mark, MARKS } from "./kafka-checkpoint.ts";
 import { type StoredWal, storedWalShape } from "./stored-wal.ts";
 
@@ -58,6 +58,8 @@ interface Header {
   readonly syncedEnds?: FolderOffsets;
   readonly missingEnds?: FolderOffsets;
   readonly wal?: StoredWal;
+  /** Those of `state.unreported` that have only a tear. Version 0.7.0 may find damage in them, and drops this field. */
+  readonly torn?: readonly StoredPartitionName[] | undefined;
 }
 
 type StoredPrefix = readonly [folder: string, epoch: LeaderEpoch, endOffset: Offset, followerOnlyFrom?: Offset];
@@ -93,6 +95,7 @@ const header = {
   syncedEnds: optional(list(folderOffset)),
   missingEnds: optional(list(folderOffset)),
   wal: optional(storedWalShape),
+  torn: optional(list(object({ topicId: text, partition: whole(0) }))),
 };
 const storedPrefix: Check = (value) => {
   if (!folderOffset(value)) return false;

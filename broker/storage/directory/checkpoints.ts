@@ -13,7 +13,7 @@ import {
   topicOfFolder,
 } from "./checkpoint-format.ts";
 import { CANARY_NAME, type Judgement } from "./decide/judgement.ts";
-import type { DirectoryState } from "./directory-record.ts";
+import type { DirectoryState, StoredPartitionName } from "./directory-record.ts";
 import { encodeKafkaCheckpoint, KAFKA_CHECKPOINT_NAMES, type Mark, MARKS } from "./kafka-checkpoint.ts";
 import { MetaFile } from "./meta-file.ts";
 import { headerWithWal, type WalCheckpoint } from "./stored-wal.ts";
@@ -52,6 +52,7 @@ export class Checkpoints implements WalCheckpoint {
   /** This process has written the files, and has seen no failure or damage since. */
   #isSaved = false;
   #state: DirectoryState;
+  #torn: readonly StoredPartitionName[] = [];
   #generation: number;
   #isChanged = true;
   #hasCanary = false;
@@ -85,6 +86,17 @@ export class Checkpoints implements WalCheckpoint {
   update(change: Partial<DirectoryState>): void {
     this.#state = { ...this.#state, ...change };
     this.#isChanged = true;
+  }
+
+  /** A subset of `state.unreported`. */
+  get torn(): readonly StoredPartitionName[] {
+    return this.#torn;
+  }
+
+  /** The next save stores it. */
+  setUnreported({ unreported, torn }: Record<"unreported" | "torn", readonly StoredPartitionName[]>): void {
+    this.#torn = torn;
+    this.update({ unreported });
   }
 
   get(folder: string): PartitionCheckpoint | undefined {
@@ -145,7 +157,8 @@ export class Checkpoints implements WalCheckpoint {
     try {
       // Encoded in one step, so that the files agree with each other.
       const directory = headerWithWal(this.#state, this.walFiles());
-      const head = { generation: ++this.#generation, ...directory, ...this.#headerOffsets() };
+      const torn = this.#torn.length === 0 ? undefined : this.#torn;
+      const head = { generation: ++this.#generation, ...directory, torn, ...this.#headerOffsets() };
       const checkpoints = encodeCheckpoints(head, this.#known);
       const outdated = this.#encodeOutdated();
       const checksums = encodeChecksums({ ...head, ...this.#summary() });

@@ -156,6 +156,7 @@ export class DataFolder {
     this.#hasIoErrorMark = names.has(IO_ERROR_NAME);
     this.#isIoErrorMarkThere = this.#hasIoErrorMark;
     this.#checkpoints = new Checkpoints(disk, found, state);
+    if (this.#isReliable) this.#checkpoints.setUnreported({ unreported: state.unreported, torn: found.torn });
     const fileIds = [...names].flatMap((name) => walFileIdOf(name) ?? []);
     this.wal = { checkpoint: this.#checkpoints, stored: found.wal, fileIds, newFileId: () => random.id() };
     if (this.hasLostCheckpoints) this.#checkpoints.invalidate();
@@ -181,6 +182,23 @@ export class DataFolder {
   /** The unsynced writes of the previous process are known to have survived. */
   get hasPageCache(): boolean {
     return !this.#hasIoErrorMark && this.predecessors.at(-1)?.hasPageCache === true;
+  }
+
+  /** Nothing suggests that the directory has lost synced writes, or its record of them. A tear needs that. */
+  get #isReliable(): boolean {
+    const hasFault = this.#hasIoErrorMark || this.hasLostCheckpoints || this.hasOlderVersionRun;
+    // A directory that was copied while a process ran has no predecessors.
+    return !hasFault && this.predecessors.length > 0;
+  }
+
+  /** A reboot or a remount has followed an unclean shutdown, and nothing else is known to be wrong. */
+  get mayBeTorn(): boolean {
+    return this.#isReliable && this.cleanStopOf === null && this.predecessors.at(-1)?.hasPageCache === false;
+  }
+
+  /** Those of `unreported` for which every reason is a tear (docs/adr/0008). */
+  get torn(): readonly StoredPartitionName[] {
+    return this.#checkpoints.torn;
   }
 
   /** Partitions that may be incomplete, and that have not been reported to a controller yet. */
@@ -245,7 +263,8 @@ export class DataFolder {
     checkOwner(owner, { clusterId, brokerId: owner.brokerId });
     // The next periodic checkpoint is early enough for the list of processes.
     if (processes.length > 1 || unreported.length > 0) {
-      this.#checkpoints.update({ processes: processes.slice(-1), unreported: [] });
+      this.#checkpoints.update({ processes: processes.slice(-1) });
+      this.#checkpoints.setUnreported({ unreported: [], torn: [] });
     }
     await this.#forgetDamage();
     if (owner.clusterId === "") {
@@ -402,11 +421,26 @@ export class DataFolder {
     return this.#checkpoints.storedTopicId(folder) === topicId;
   }
 
-  /** The partitions may lack records that this broker has acknowledged. Stored until a registration has reported it. */
-  noteIncomplete(partitions: readonly StoredPartitionName[]): void {
+  /**
+   * The partitions may lack records that this broker has acknowledged. Stored until a registration has reported it.
+   * @param isTorn  this reason is a tear. Any other reason outranks it, in either order.
+   */
+  noteIncomplete(partitions: readonly StoredPartitionName[], { isTorn = false } = {}): void {
     if (partitions.length === 0) return;
-    const all = new Map([...this.unreported, ...partitions].map((one) => [partitionKey(one), one]));
-    this.#checkpoints.update({ unreported: [...all.values()] });
+    const all = new Map(this.unreported.map((one) => [partitionKey(one), one]));
+    const torn = new Map(this.torn.map((one) => [partitionKey(one), one]));
+    for (const one of partitions) {
+      const key = partitionKey(one);
+      if (!isTorn || !this.#isReliable) torn.delete(key);
+      else if (!all.has(key)) torn.set(key, one);
+      all.set(key, one);
+    }
+    this.#checkpoints.setUnreported({ unreported: [...all.values()], torn: [...torn.values()] });
+  }
+
+  /** For a fault that does not by itself make the partition incomplete, such as a damaged range. */
+  ruleOutTear(name: StoredPartitionName): void {
+    if (this.torn.some((one) => partitionKey(one) === partitionKey(name))) this.noteIncomplete([name]);
   }
 
   /** The next write of the checkpoints stores it. */

@@ -7,6 +7,7 @@ import { loadDamagedRanges } from "../damage/log-damage.ts";
 import {
   CHECKED_SUFFIX,
   CUT_NAME,
+  DAMAGE_NAME,
   DAMAGED_RANGES_NAME,
   EPOCHS_NAME,
   indexName,
@@ -28,6 +29,7 @@ import type { Tiers } from "../remote/tiers-state.ts";
 import type { Segment } from "../segment.ts";
 import { unlessFull } from "../files/unless-full.ts";
 import type { KeepStranded } from "./stranded-batches.ts";
+import { readTornEnd } from "./tear-marker.ts";
 import { readUnconfirmed } from "./unconfirmed-tail.ts";
 
 export interface RecoveryOptions extends PreviousRun {
@@ -74,6 +76,7 @@ export async function readLogDirectory(
       copy: names.has(EPOCHS_NAME + CHECKED_SUFFIX) ? await folder.readEpochsCopy() : null,
     },
     unconfirmed: names.has(UNCONFIRMED_NAME) ? await readUnconfirmed(folder) : undefined,
+    tornEnd: names.has(DAMAGE_NAME) ? await readTornEnd(folder) : undefined,
   };
   return { stored, segments };
 }

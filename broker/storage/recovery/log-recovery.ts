@@ -32,11 +32,14 @@ import { durableEndOf, gapRules, planTail, type ScanResult, type TailPlan } from
 import { readLogDirectory, type RecoveryOptions } from "./log-directory.ts";
 import { createLostSegment, createSegment, putFilesAway } from "./log-files.ts";
 import { UNLIMITED } from "./decide/log-marks.ts";
+import { retryingReads } from "./retried-reads.ts";
 import { gapsAtEnd, truncateFile } from "./segment-end.ts";
 import { confirmedEpochs } from "./stored-epochs.ts";
 import { type LogEnd, strandedBatches } from "./stranded-batches.ts";
 import { rewriteTail } from "./tail-rewrite.ts";
 import { firstScanned, type ScanOptions, type PlacedStretch, scanTail } from "./tail-scan.ts";
+import { markTorn } from "./tear-marker.ts";
+import { isTornBatch } from "./torn-batch.ts";
 import { writeUnconfirmed } from "./unconfirmed-tail.ts";
 import { removeTiers, writeTiersUnlessFull } from "../remote/tiers-file.ts";
 import { firstReadable, type Tiers } from "../remote/tiers-state.ts";
@@ -50,6 +53,8 @@ export interface Recovery {
   readonly cutBytes: number;
   /** The replica is possibly incomplete: its end or its leader epochs cannot be vouched for. */
   readonly isDamaged: boolean;
+  /** Only a tear explains `isDamaged`, so no synced record is known or suspected to be missing. Omitted: false. */
+  readonly isTorn?: boolean;
   /** Bytes of log scanned or replayed. 0 after a clean stop. */
   readonly scannedBytes: number;
 }
@@ -84,6 +89,8 @@ class LogRecovery {
   #damaged: OffsetRanges;
   #storedDamaged: OffsetRanges;
   #isIncomplete: boolean;
+  /** Defined while a tear at this offset is the only reason for `#isIncomplete`. */
+  #tornEnd: Offset | undefined;
   #hasUnconfirmed: boolean;
   #producers = new ProducerStates();
   #cutBytes = 0;
@@ -101,6 +108,7 @@ class LogRecovery {
     this.#damaged = log.damaged;
     this.#storedDamaged = log.damaged;
     this.#isIncomplete = log.names.has(DAMAGE_NAME);
+    this.#tornEnd = log.tornEnd;
     this.#hasUnconfirmed = log.names.has(UNCONFIRMED_NAME);
   }
 
@@ -190,7 +198,8 @@ class LogRecovery {
     const { epochs, rejected, end } = plan;
     this.#damaged = withoutRange(this.#damaged, { from: scan.start, to: UNLIMITED });
     this.#addDamaged(plan.damaged);
-    if (plan.isIncomplete) await this.#noteIncomplete();
+    if (plan.mayBeTorn && (await this.#isTornAt(rejected!))) await this.#noteTorn(end);
+    else if (plan.isIncomplete) await this.#noteIncomplete();
     if (rejected !== null) {
       const hasRejectedEpoch = rejected.epoch !== null && rejected.epoch > epochs.latest;
       await this.#keepStranded({ ...rejected, hasRejectedEpoch });
@@ -204,6 +213,12 @@ class LogRecovery {
     if (plan.unconfirmed !== undefined) await unlessFull(writeUnconfirmed(this.#folder, plan.unconfirmed));
     else if (isOutdated) await this.#folder.remove(UNCONFIRMED_NAME);
     return epochs;
+  }
+
+  #isTornAt({ segment, position, from }: LogEnd): Promise<boolean> {
+    return this.#folder.shared.files.useExisting(segment.path, (file) =>
+      isTornBatch({ ...retryingReads(file), sizeBytes: file.sizeBytes }, { position, offset: from }),
+    );
   }
 
   /** Rebuilds indexes and producer state from the batches that stay. */
@@ -262,7 +277,7 @@ class LogRecovery {
   /** Removes the segments after `last`, the newest first, so that a crash leaves no hole. */
   async #removeAfter(last: Segment): Promise<void> {
     const doomed = this.#segments.slice(this.#segments.indexOf(last) + 1);
-    if (doomed.length > 0) await this.#noteIncomplete();
+    if (doomed.length > 0 && !this.#isIncomplete) await this.#noteIncomplete();
     for (const { baseOffset } of doomed) await keepAside(this.#folder, { name: logName(baseOffset) });
     for (const segment of doomed.toReversed()) {
       this.#segments.pop();
@@ -283,12 +298,22 @@ class LogRecovery {
 
   /** Runs before any truncation, so that a crash after the truncation does not hide it from the next start. */
   async #noteIncomplete(): Promise<void> {
-    if (this.#isIncomplete) return;
+    if (this.#isIncomplete && this.#tornEnd === undefined) return;
     this.#isIncomplete = true;
+    this.#tornEnd = undefined;
     // A start that finds the `damaged` file does not trust the page cache, and keeps only the gaps that were stored.
     await this.#storeDamaged();
     // A write that a full disk interrupted must not keep the broker from starting.
     await unlessFull(this.#folder.markDamaged());
+  }
+
+  /** Like `#noteIncomplete`. An earlier reason stays, so a tear never replaces damage. */
+  async #noteTorn(end: Offset): Promise<void> {
+    if (this.#tornEnd === end) return;
+    const isMarked = !this.#isIncomplete && (await unlessFull(markTorn(this.#folder, end)));
+    if (!isMarked) return await this.#noteIncomplete();
+    this.#isIncomplete = true;
+    this.#tornEnd = end;
   }
 
   /** Starts producer state from the newest snapshot that lies in the log and not above `end`. */
@@ -317,7 +342,8 @@ class LogRecovery {
   async #applyState({ state, ...plan }: StatePlan): Promise<LoadedLog> {
     const folder = this.#folder;
     this.#damaged = state.damaged;
-    if (plan.isIncomplete) await this.#noteIncomplete();
+    const isTearOutdated = this.#tornEnd !== undefined && this.#tornEnd !== this.#active.endOffset;
+    if (plan.isIncomplete || isTearOutdated) await this.#noteIncomplete();
     await this.#storeDamaged();
     if (plan.mustRemoveCut) await folder.removeMark(CUT_NAME);
     if (plan.mustWriteCut) await folder.writeCut(state.cut!);
@@ -332,7 +358,12 @@ class LogRecovery {
       await unlessFull(folder.writeEpochsCopy(state.epochs));
     }
     await putFilesAway(folder, this.#segments);
-    const recovery = { cutBytes: this.#cutBytes, isDamaged: this.#isIncomplete, scannedBytes: this.#scannedBytes };
+    const recovery: Recovery = {
+      cutBytes: this.#cutBytes,
+      isDamaged: this.#isIncomplete,
+      ...(this.#tornEnd === undefined ? {} : { isTorn: true }),
+      scannedBytes: this.#scannedBytes,
+    };
     return { ...state, tiers, segments: this.#segments, producers: this.#producers, recovery };
   }
 

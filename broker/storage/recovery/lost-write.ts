@@ -4,7 +4,7 @@ import { type Gap, readByPage } from "../damage/segment-survey.ts";
 import { BATCH_BYTES_MAX } from "../read/batch-scan.ts";
 import { retryingReads } from "./retried-reads.ts";
 
-const SECTOR_BYTES = 512;
+export const SECTOR_BYTES = 512;
 
 /**
  * Whether a gap between intact batches may be a write that never reached the disk. Such a write leaves zeros: a whole

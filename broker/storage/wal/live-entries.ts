@@ -10,6 +10,8 @@ export interface LiveRange extends Omit<StoredWalFile, "members"> {
 
 export interface LiveEntry {
   readonly member: WalMember;
+  /** Of its commit. */
+  readonly sequence: number;
   /** Null if the entry is torn or damaged. */
   readonly content: Buffer | null;
 }
@@ -39,7 +41,7 @@ export async function readLiveEntries(
       found.add(commit.sequence);
       lastSequence = Math.max(lastSequence, commit.sequence);
       for (const { memberId, content } of entriesOf(commit, (id) => byId.has(id))) {
-        entries.push({ member: byId.get(memberId)!, content });
+        entries.push({ member: byId.get(memberId)!, sequence: commit.sequence, content });
       }
     }
     await visit(entries);

@@ -16,7 +16,11 @@ const SEGMENTS_AT_ONCE = 16;
 export interface Replayed {
   /** The end of its last entry. */
   endOffset: Offset;
-  /** An entry of this log is torn or damaged, or may be missing. */
+  /** The end of its last entry before the commit that may have been in flight. */
+  endBeforeInFlight: Offset;
+  /** An entry of this log is invalid in the commit that may have been in flight. */
+  isTorn: boolean;
+  /** Any other entry of this log is invalid, or may be missing. */
   hasLostEntries: boolean;
   /** A segment is missing, or lacks synced bytes that its entries continue. */
   hasLostSegments: boolean;
@@ -29,7 +33,8 @@ interface Target {
   readonly result: Replayed;
   /** The writes of the current window. */
   writes: SegmentWrite[];
-  firstPosition: number;
+  /** The segment had synced bytes up to here. Null: unknown. */
+  firstPosition: number | null;
   /** Before the replay; null until the file was opened. */
   sizeBytes: number | null;
 }
@@ -38,25 +43,32 @@ interface Target {
  * Writes the live entries of these members to their segments, and syncs them. It writes even over equal bytes, which a
  * failed fsync may have left only in the page cache. The bytes of live entries never differ, so the order is free, and
  * a replay that was interrupted can be repeated. No file is shortened or created.
+ * @param inFlight  the sequence number of a commit whose fsync may never have completed
  */
 export async function replay(
   { disk, files }: WalDisk,
   file: LiveRange,
   members: readonly WalMember[],
+  inFlight: number | null = null,
 ): Promise<Map<WalMember, Replayed>> {
-  const untouched = { endOffset: FIRST_OFFSET, hasLostEntries: false, hasLostSegments: false, error: null };
+  const ends = { endOffset: FIRST_OFFSET, endBeforeInFlight: FIRST_OFFSET };
+  const untouched = { ...ends, isTorn: false, hasLostEntries: false, hasLostSegments: false, error: null };
   const results = new Map<WalMember, Replayed>(members.map((member) => [member, { ...untouched }]));
   const targets = new Map<string, Target>();
-  const collect = ({ member, content }: LiveEntry): void => {
+  const collect = ({ member, sequence, content }: LiveEntry): void => {
     const result = results.get(member)!;
-    result.hasLostEntries ||= content === null;
+    const isInFlight = sequence === inFlight;
+    result[isInFlight ? "isTorn" : "hasLostEntries"] ||= content === null;
     if (content === null) return;
     const write = writeOf(content);
     const path = `${member.folder}/${logName(write.segment.baseOffset)}`;
-    const create = (): Target => ({ path, result, writes: [], firstPosition: write.position, sizeBytes: null });
+    const create = (): Target => ({ path, result, writes: [], firstPosition: null, sizeBytes: null });
     const target = targets.getOrInsertComputed(path, create);
     target.writes.push(write);
-    target.firstPosition = Math.min(target.firstPosition, write.position);
+    // An entry that follows a torn one continues bytes that were never durable.
+    if (!(isInFlight && result.isTorn))
+      target.firstPosition = Math.min(target.firstPosition ?? Infinity, write.position);
+    if (!isInFlight) result.endBeforeInFlight = higherOffset(result.endBeforeInFlight, write.endOffset);
     result.endOffset = higherOffset(result.endOffset, write.endOffset);
   };
   const isComplete = await readLiveEntries(disk, file, members, async (entries) => {
@@ -66,7 +78,7 @@ export async function replay(
   });
   await useEach(files, [...targets.values()], (_target, segment) => segment.sync());
   for (const { path, result, firstPosition, sizeBytes } of targets.values()) {
-    if (sizeBytes === null || sizeBytes < firstPosition) result.hasLostSegments = result.error === null;
+    if (sizeBytes === null || sizeBytes < (firstPosition ?? 0)) result.hasLostSegments = result.error === null;
     await files.forget(path);
   }
   if (!isComplete) for (const result of results.values()) result.hasLostEntries = true;

@@ -13,6 +13,9 @@ import { removeWalFile, type WalDisk } from "./wal-disk.ts";
 import type { WalFile, WalListing } from "./wal-listing.ts";
 import { readCommits } from "./wal-reader.ts";
 
+const DAMAGED = "write-ahead log is torn or damaged; its partitions may lack their last records";
+const TORN = "write-ahead log ends in a torn commit; replayed its intact entries";
+
 export interface RecoveryHost extends WalDisk {
   readonly logger: Logger;
   readonly listing: WalListing;
@@ -27,10 +30,12 @@ export interface WalAtStart {
   /** False if an older version has written the checkpoint, or if its header is lost. */
   readonly isListed: boolean;
   readonly hasPageCache: boolean;
+  /** See `DataFolder.mayBeTorn`. */
+  readonly mayBeTorn: boolean;
   /** Of each partition directory; null if it cannot be read now. */
   readonly topicIds: ReadonlyMap<string, TopicId | null>;
   /** The next checkpoint stores both. */
-  noteIncomplete(logs: readonly LogName[]): void;
+  noteIncomplete(logs: readonly LogName[], reason?: { isTorn: boolean }): void;
   noteSynced(member: WalMember, endOffset: Offset): void;
 }
 
@@ -62,9 +67,10 @@ export class WalRecovery {
     let mustSave = false;
     for (const fileId of new Set([...listed.keys(), ...start.fileIds])) {
       const file = listed.get(fileId);
+      const newest = await this.#newestIn(fileId);
       // A checkpoint that is an older copy would call entries live that have ended.
-      const isNewer = (await this.#newestGenerationIn(fileId)) > listing.checkpointGeneration;
-      if (file !== undefined && !isNewer) await this.#replayAtStart(file, start);
+      const isNewer = newest.generation > listing.checkpointGeneration;
+      if (file !== undefined && !isNewer) await this.#replayAtStart(file, start, newest.sequence);
       else if (isNewer || !start.isListed) await this.#giveUp(fileId, { file, isNewer, start });
       if (file === undefined) obsolete.push(fileId);
       mustSave ||= isNewer;
@@ -79,45 +85,55 @@ export class WalRecovery {
     await this.removeUnused();
   }
 
-  async #newestGenerationIn(fileId: string): Promise<number> {
-    let newest = 0;
-    await readCommits(this.#host.disk, fileId, (commits) => {
-      for (const { checkpointGeneration } of commits) newest = Math.max(newest, checkpointGeneration);
+  /** The checkpoint generation and the sequence number of a file's last commit. Null: a later one may be unreadable. */
+  async #newestIn(fileId: string): Promise<{ generation: number; sequence: number | null }> {
+    let [generation, sequence] = [0, 0];
+    const { hasUnreadableBlocks } = await readCommits(this.#host.disk, fileId, (commits) => {
+      for (const commit of commits) {
+        generation = Math.max(generation, commit.checkpointGeneration);
+        sequence = Math.max(sequence, commit.sequence);
+      }
     });
-    return newest;
+    return { generation, sequence: hasUnreadableBlocks ? null : sequence };
   }
 
-  async #replayAtStart(file: WalFile, start: WalAtStart): Promise<void> {
+  async #replayAtStart(file: WalFile, start: WalAtStart, newestSequence: number | null): Promise<void> {
     const { listing, logger } = this.#host;
+    // A later commit or a checkpoint proves that the fsync of a commit has completed.
+    const inFlight = start.mayBeTorn && (newestSequence ?? 0) > file.lastSequence ? newestSequence : null;
     const members = [...file.members.values()];
     const isPresent = ({ folder, topicId }: WalMember): boolean => start.topicIds.get(folder) === topicId;
     // The checkpoint reports a directory that is missing or belongs to another topic.
     const gone = members.filter((member) => !isPresent(member) && start.topicIds.get(member.folder) !== null);
     for (const member of gone) listing.end(file, member);
     const incomplete: WalMember[] = [];
+    const torn: WalMember[] = [];
     const withoutSegment = [...gone];
-    for (const [member, result] of await replay(this.#host, this.#rangeOf(file), members.filter(isPresent))) {
-      const { hasLostEntries, hasLostSegments, endOffset, error } = result;
+    for (const [member, result] of await replay(this.#host, this.#rangeOf(file), members.filter(isPresent), inFlight)) {
+      const { isTorn, hasLostEntries, hasLostSegments, endOffset, error } = result;
       if (error?.code === "DISK_FULL") throw error;
       if (error !== null) continue;
       // The page cache has every write. It was acknowledged, so it must be durable before its entry ends.
       const isWhole = !hasLostEntries || (start.hasPageCache && (await this.#syncAllSegments(member.folder)));
       // A copy of the directory lacks the page cache.
-      if (hasLostEntries || hasLostSegments) {
+      if (isTorn || hasLostEntries || hasLostSegments) {
         const problem = `the last records of ${member.folder} may be missing: this file or a segment is damaged`;
         this.problems.push({ path: walFileName(file.id), problem });
       }
       if (hasLostSegments) withoutSegment.push(member);
       if (!isWhole || hasLostSegments) incomplete.push(member);
-      else if (!hasLostEntries) start.noteSynced(member, endOffset);
+      else if (!hasLostEntries) start.noteSynced(member, isTorn ? result.endBeforeInFlight : endOffset);
+      if (isTorn) torn.push(member);
       listing.end(file, member);
     }
     await this.#tryToKeepEntries(file, withoutSegment);
     // A later replay of the remaining members reports nothing, and an evacuation hides their damaged entries.
     start.noteIncomplete([...incomplete, ...file.members.values()]);
-    const fields = { file: walFileName(file.id), partitions: members.length, incomplete: incomplete.length };
-    if (incomplete.length === 0) logger.info("replayed the write-ahead log", fields);
-    else logger.warn("write-ahead log is torn or damaged; its partitions may lack their last records", fields);
+    start.noteIncomplete(torn, { isTorn: true });
+    const counts = { partitions: members.length, incomplete: incomplete.length, torn: torn.length };
+    const fields = { file: walFileName(file.id), ...counts };
+    if (incomplete.length > 0) logger.warn(DAMAGED, fields);
+    else logger.info(torn.length > 0 ? TORN : "replayed the write-ahead log", fields);
   }
 
   async #syncAllSegments(folder: string): Promise<boolean> {

@@ -13,7 +13,8 @@ import type { Worker } from "../../harness/histories/worker.ts";
 import type { Command } from "../../harness/program.ts";
 import type { SeededRandom } from "../../harness/random.ts";
 import { type ChaosCluster, verify } from "../cluster.ts";
-import { hasWrapped, intactReplaysOf, walFileIdsOf, walMembersOf } from "./stored-wal.ts";
+import { randomTearing } from "../power/machine.ts";
+import { damagedReplaysOf, hasWrapped, intactReplaysOf, walFileIdsOf, walMembersOf } from "./stored-wal.ts";
 import type { SyncedCluster } from "./synced-cluster.ts";
 
 const TORN_SHARE = 0.5;
@@ -50,7 +51,7 @@ async function strike(synced: SyncedCluster, { round, workers, random }: Round):
     await synced.untilWalIsUsed();
     if (round.wraps) await until("the rings wrap", () => brokers.every(hasWrapped), { ...LIVENESS, stepMs: 1000 });
     for (let count = 0; count < COMMITS_MIN; count++) await untilEachCommits(workers);
-    return await synced.losePower({ stalls: round.stalls, writtenBack });
+    return await synced.losePower({ stalls: round.stalls, writtenBack, ...(round.tears && randomTearing(random)) });
   });
   const hasTransactions = brokers.every((broker) =>
     walMembersOf(broker).some(({ folder }) => folder.startsWith(TOPIC)),
@@ -60,6 +61,10 @@ async function strike(synced: SyncedCluster, { round, workers, random }: Round):
   const replays = brokers.map((broker) => intactReplaysOf(broker) + 1);
   const electionsBefore = await uncleanElectionsOf(synced.cluster);
   await synced.startBrokers();
+  assert(
+    brokers.every((broker) => damagedReplaysOf(broker) === 0),
+    "a broker took a torn commit for damage",
+  );
   if (!round.tears) {
     assert.deepEqual(brokers.map(intactReplaysOf), replays, "a broker found its write-ahead log torn");
     const { count, excusedMax } = await uncleanElectionsOf(synced.cluster);

@@ -22,6 +22,11 @@ export const hasWrapped = (broker: Member): boolean =>
     return commits.length > 1 && commits.every(({ sequence }) => sequence !== 1);
   });
 
+const timesLogged = ({ options }: Member, message: string): number =>
+  readFileSync(options.logFile, "utf8").split(message).length - 1;
+
 /** How often the broker has logged a replay in which no entry was torn or damaged. */
-export const intactReplaysOf = ({ options }: Member): number =>
-  readFileSync(options.logFile, "utf8").split("replayed the write-ahead log").length - 1;
+export const intactReplaysOf = (broker: Member): number => timesLogged(broker, "replayed the write-ahead log");
+
+/** How often it has logged a replay that found more than a torn last commit. */
+export const damagedReplaysOf = (broker: Member): number => timesLogged(broker, "write-ahead log is torn or damaged");

@@ -12,7 +12,7 @@ import {
   type PartitionCheckpoint,
   topicOfFolder,
 } from "../checkpoint-format.ts";
-import { type DirectoryState, lastIncarnationOf, type Owner } from "../directory-record.ts";
+import { type DirectoryState, lastIncarnationOf, type Owner, type StoredPartitionName } from "../directory-record.ts";
 import { decodeKafkaCheckpoint, KAFKA_CHECKPOINT_NAMES, type Mark, MARKS } from "../kafka-checkpoint.ts";
 import { decodeMetaProperties, hasGuard, META_NAME, type MetaProperties } from "../meta-properties.ts";
 import type { StoredWal } from "../stored-wal.ts";
@@ -48,6 +48,8 @@ export interface Judgement {
   readonly generation: number;
   /** Null if there is no write-ahead log, or if an older version has run since. */
   readonly wal: StoredWal | null;
+  /** The unreported partitions that had only a tear when the checkpoint was written. */
+  readonly torn: readonly StoredPartitionName[];
   /** The last process was of a version without checksummed checkpoints, or the directory is new. */
   readonly hasOlderVersionRun: boolean;
   /** The checksums of Kafka's files that are as the newest checkpoint wrote them. */
@@ -96,6 +98,7 @@ export function judgeDirectory(files: DirectoryFiles): Judgement {
   return {
     ...found,
     wal,
+    torn: header?.torn ?? [],
     owner,
     meta: meta.kind === "verified" && meta.owner.clusterId !== owner?.clusterId ? "unverified" : meta.kind,
     hasGuard: hasGuard(files.get(META_NAME)),

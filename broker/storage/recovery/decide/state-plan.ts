@@ -85,7 +85,8 @@ export function planState(
   };
 }
 
-function isIncomplete(log: PlannedLog, logEnd: Offset): boolean {
+/** Whether a log that ends here contradicts what was stored about it. */
+export function isIncomplete(log: PlannedLog, logEnd: Offset): boolean {
   const { checkpoint, syncedEnd, supersededEnd, tiers } = log;
   const promised = Math.max(syncedEnd, checkpoint?.highWatermark ?? 0, supersededEnd, tiers?.remote.endOffset ?? 0);
   // A log that is longer than it was when it was closed is another copy of the log.

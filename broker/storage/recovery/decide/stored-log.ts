@@ -37,6 +37,8 @@ export interface PreviousRun {
   readonly hasPageCache?: boolean;
   /** A write or fsync of this log failed: the page cache may hold bytes that the disk does not. Omitted: false. */
   readonly hasFailed?: boolean;
+  /** A reboot or a remount may have torn the last writes, and the checkpoint is reliable. Omitted: false. */
+  readonly mayBeTorn?: boolean;
   /** The checkpoint files are intact, and do not list this log yet. */
   readonly isNewerThanCheckpoint?: boolean;
   /** No older version has used the data directory since its last checkpoint. Omitted: false. */
@@ -75,6 +77,8 @@ export interface StoredLog extends PreviousRun {
   readonly epochs: StoredEpochs;
   /** An earlier recovery has copied the epochs of these batches into `epochs`. The log may have changed since. */
   readonly unconfirmed?: UnconfirmedTail | undefined;
+  /** The `damaged` file says that an earlier recovery has found only a tear, at this offset. */
+  readonly tornEnd?: Offset | undefined;
 }
 
 /**

@@ -4,6 +4,7 @@ import type { LeaderEpochCache } from "../../leader-epoch-cache.ts";
 import type { EpochCandidate } from "./epoch-evidence.ts";
 import { type Stretch, type UnconfirmedTail, type VoteRules, voteOnEpochs } from "./epoch-vote.ts";
 import type { PlannedLog } from "./start-plan.ts";
+import { isIncomplete } from "./state-plan.ts";
 import { droppedEnd, hasFailed, unissuedTail } from "./stored-log.ts";
 
 export interface GapRules {
@@ -44,6 +45,8 @@ export interface TailPlan<S> {
   /** The offsets from `end` to the recovery point stay as a damaged range. Otherwise the log is truncated at `end`. */
   readonly isEndDamaged: boolean;
   readonly isIncomplete: boolean;
+  /** Nothing but the invalid batch at `end` makes the log incomplete, and that batch may never have been synced. */
+  readonly mayBeTorn: boolean;
   readonly unconfirmed: UnconfirmedTail | undefined;
   /** Indexes and producer state were derived from batches that turned out not to belong to the log. */
   readonly mustRescan: boolean;
@@ -76,14 +79,17 @@ export function planTail<S extends ScannedStretch>(
   const end = rejected?.from ?? scan.end;
   const isEndDamaged = end < log.trusted && isEndKnown(log, evidence, end);
   const hasReadTooMuch = (rejected !== null && rejected.segment.endOffset !== end) || scan.snapshotEnd > end;
+  const damaged = [...scan.damaged, ...vote.damaged];
+  const hasOtherFault = vote.isDoubtful || damaged.length + log.damaged.length > 0 || isIncomplete(log, end);
   return {
     epochs: vote.epochs,
     rejected,
     end,
-    damaged: [...scan.damaged, ...vote.damaged],
+    damaged,
     isEndDamaged,
     // After a crash, more records may have followed the recovery point.
     isIncomplete: vote.isDoubtful || (isEndDamaged ? !log.isClean : rejected !== null),
+    mayBeTorn: log.mayBeTorn === true && rejected?.epoch === null && !hasOtherFault,
     unconfirmed: vote.unconfirmed,
     mustRescan: isEndDamaged || hasReadTooMuch || vote.damaged.length > 0,
   };
