@@ -118,7 +118,7 @@ const leastOfForms = {
   "mirror+backup": { mirroredRecords: 100_000, restoredMirrors: 1000 },
   "dead-letters": { deadLetters: 150_000 },
   "dead-letters+outages": { deadLetters: 80_000, outages: 2000 },
-  wal: { walCommits: 200_000, walWraps: 4000, walReplays: 2000, outages: 2000 },
+  wal: { walCommits: 200_000, walWraps: 4000, walReplays: 2000, tornLogs: 1000, outages: 2000 },
   "wal+damage": { walCommits: 200_000, walReplays: 2000, walFaults: 400, diskFaults: 5000 },
 };
 type Form = keyof typeof leastOfForms;

@@ -1,13 +1,14 @@
 import { isInternalTopic } from "#contract/internal-topics.ts";
 import { unreadableRanges } from "#contract/partition-damage.ts";
 import type { PartitionFacts } from "../oracle/facts.ts";
+import { noteTearLike } from "../oracle/invariant-1-tears.ts";
 import { recoveryKeepsSyncedBatches, syncedAmong } from "../oracle/invariant-10-synced-batches.ts";
 import { holdersOf } from "../oracle/ledger-evidence.ts";
 import type { MirroredBatch } from "../oracle/mirrored-batch.ts";
 import { isLog, type ReplicaMirror } from "../oracle/replica-mirror.ts";
 import { isWal, walFilesOf } from "../oracle/wal-entries.ts";
 import { cyclePower } from "../wal/power-losses.ts";
-import { entriesDestroyedBy, erasesLastCommits, flipEntryBit } from "../wal/wal-damage.ts";
+import { entriesDestroyedBy, erasesLastCommits, flipEntryBit, inLastCommit } from "../wal/wal-damage.ts";
 import type { SimulatedClient } from "../workload.ts";
 import type { SimulatedCluster } from "../world/cluster.ts";
 import type { Operation } from "../world/disk.ts";
@@ -199,7 +200,11 @@ export class DamageFaults {
       oracle.facts.counters.undetectableFaults++;
       return;
     }
-    if (!this.#model.admitToWal(slot.id, entriesDestroyedBy(slot.volume, file, fault))) return;
+    const destroyed = entriesDestroyedBy(slot.volume, file, fault);
+    if (!this.#model.admitToWal(slot.id, destroyed)) return;
+    for (const { member, batches } of inLastCommit(slot.volume, file, destroyed)) {
+      noteTearLike(oracle.facts.partition(member.topicId, member.partition), slot.id, batches);
+    }
     oracle.facts.counters.walFaults++;
     oracle.stateDamaged(slot.id);
     this.#apply(slot, file, fault);

@@ -4,10 +4,11 @@ import { batchPositions } from "#protocol/records/record-batch.ts";
 import { headerOf } from "../oracle/damaged-records.ts";
 import type { Facts, PartitionFacts } from "../oracle/facts.ts";
 import { batchCandidates, validBatchAt } from "../oracle/file-mirror.ts";
+import { noteTearLike } from "../oracle/invariant-1-tears.ts";
 import type { MirroredBatch } from "../oracle/mirrored-batch.ts";
 import { isLog, isSwap, type ReplicaMirror } from "../oracle/replica-mirror.ts";
 import type { WalEntry } from "../oracle/wal-entries.ts";
-import { FileNode } from "../world/disk-nodes.ts";
+import { FileNode, SECTOR_BYTES } from "../world/disk-nodes.ts";
 import type { BrokerSlot } from "../world/hosts.ts";
 import type { Volume } from "../world/volume.ts";
 import type { Image } from "./images.ts";
@@ -39,6 +40,21 @@ function destroyedBy({ mirror, contentAfter }: ReplicaFault): MirroredBatch[] {
   return mirror.files.flatMap(({ file, batches }) => {
     const after = contentAfter(file);
     return batches.filter((batch) => batch.isIntact && (after === null || !sameBytes(file.content, after, batch)));
+  });
+}
+
+/** The batches of which a fault would remove the end, or zero the part in one sector. */
+function seeminglyTornBy({ mirror, contentAfter }: ReplicaFault): MirroredBatch[] {
+  return mirror.files.flatMap(({ file, batches }) => {
+    const after = contentAfter(file) ?? new Uint8Array(0);
+    return batches.filter(({ at, sizeBytes }) => {
+      for (let from = at; from < at + sizeBytes; from += SECTOR_BYTES - (from % SECTOR_BYTES)) {
+        const to = Math.min(at + sizeBytes, from + SECTOR_BYTES - (from % SECTOR_BYTES));
+        const isChanged = Buffer.compare(after.subarray(from, to), file.content.subarray(from, to)) !== 0;
+        if (isChanged && (after.length < to || after.subarray(from, to).every((byte) => byte === 0))) return true;
+      }
+      return false;
+    });
   });
 }
 
@@ -179,6 +195,7 @@ export class FaultModel {
     // Repair may replace deleted batches with a placeholder, and invariant 5 still has to count their sequences.
     if (destroyed.length > 0) partition.written.note(mirror, mirror.start);
     for (const batch of destroyed) damage.add(batch, mirror.idsOf(batch), { isMissing: true });
+    noteTearLike(partition, mirror.broker, seeminglyTornBy(fault));
     if (fault.isRevert === true) return;
     // A fault that destroys nothing can still put another log's batches into a damaged range.
     // A misdirected write can copy batches from beyond a torn write in another segment. Other replicas list them.

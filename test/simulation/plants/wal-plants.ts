@@ -26,4 +26,10 @@ export const walBugs: readonly InjectedBug[] = [
     story: "a damaged entry is skipped, as if it had never been acknowledged",
     needs: ["wal", "damage"],
   },
+  {
+    name: "damage-reported-as-tear",
+    replaces: "broker/storage/directory/data-folder.ts",
+    story: "a registration calls every incomplete log torn",
+    needs: ["wal", "damage"],
+  },
 ];

@@ -20,6 +20,14 @@ export function entriesDestroyedBy(volume: Volume, file: FileNode, { content }: 
   return liveEntriesIn(volume, file).filter(({ key }) => !kept.has(key));
 }
 
+/** Limit 7: those of the entries whose commit a power loss may leave as the last one, with no checkpoint of it. */
+export function inLastCommit(volume: Volume, file: FileNode, entries: readonly WalEntry[]): WalEntry[] {
+  const newest = Math.max(...commitsIn(Buffer.from(file.content), walFileIdOf(file.name)!).map((one) => one.sequence));
+  const lastDurable = file.dirty.length + file.dropped.length > 0 ? newest - 1 : newest;
+  const recorded = listingOf(volume.root.platter, file)?.lastSequence ?? 0;
+  return entries.filter(({ sequence }) => sequence >= lastDurable && sequence > recorded);
+}
+
 /** Limit 7: the last commits vanish without a trace, and no checkpoint has recorded them. */
 export function erasesLastCommits(volume: Volume, file: FileNode, { content, unreadablePage }: FileFault): boolean {
   if (content?.length !== file.sizeBytes || unreadablePage !== undefined) return false;
