@@ -120,6 +120,7 @@ const topicFields = {
   ),
   copiedConfig: optional(textMap),
   closedLogs: optional(closedLogs),
+  syncsWithUserTopics: mark,
 };
 const topicRestore = object({
   point: pointRef,

@@ -145,6 +145,11 @@ export interface TopicRow {
   readonly copiedConfig?: Readonly<Record<string, string>>;
   /** Of a promoted topic, by partition. A log that ends earlier lacks its closing markers, and is closed again. */
   readonly closedLogs?: readonly ClosedLog[];
+  /**
+   * The controller has put `flush.messages=1` into the `config` of this internal topic, because a user topic is synced.
+   * Any other value is a user's, even with this mark. Absent: a value is a user's.
+   */
+  readonly syncsWithUserTopics?: true;
 }
 
 /** A deleted topic. The row stays until every replica has deleted its data, or has left the cluster. */

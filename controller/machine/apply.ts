@@ -12,6 +12,7 @@ import type { History } from "./history.ts";
 import { HoldingsDraft } from "./holdings.ts";
 import { LayeredMap } from "./layered-map.ts";
 import { type BrokerRecord, brokerRowOf, collisionKey, type State } from "./state.ts";
+import { type FlushCounts, withCounted } from "./syncing/flush-counts.ts";
 
 /** A changeable copy of the state. It shares with the state what it does not change. */
 export interface Draft extends State {
@@ -20,6 +21,7 @@ export interface Draft extends State {
   nextBrokerEpoch: number;
   nextProducerId: number;
   history: History;
+  flushCounts: FlushCounts;
   security: Security;
   quotas: Quotas;
   groupConfigs: GroupConfigs;
@@ -82,11 +84,9 @@ function applyOne(draft: Draft, change: Change): void {
     case "partition":
       return applyPartition(draft, change.row);
     case "topic":
-      draft.topics.set(change.row.topicId, change.row);
-      draft.topicIds.set(change.row.name, change.row.topicId);
-      draft.takenNames.set(collisionKey(change.row.name), change.row.name);
-      return;
+      return applyTopic(draft, change.row);
     case "topicDeleted":
+      draft.flushCounts = withCounted(draft.flushCounts, draft.topics.get(change.row.topicId), -1);
       draft.topics.delete(change.row.topicId);
       if (draft.topicIds.get(change.row.name) === change.row.topicId) {
         draft.topicIds.delete(change.row.name);
@@ -126,6 +126,13 @@ function applyOne(draft: Draft, change: Change): void {
       draft.restore = change.row;
       return;
   }
+}
+
+function applyTopic(draft: Draft, row: TopicRow): void {
+  draft.flushCounts = withCounted(withCounted(draft.flushCounts, draft.topics.get(row.topicId), -1), row, 1);
+  draft.topics.set(row.topicId, row);
+  draft.topicIds.set(row.name, row.topicId);
+  draft.takenNames.set(collisionKey(row.name), row.name);
 }
 
 function applyPartition(draft: Draft, row: PartitionRow): void {

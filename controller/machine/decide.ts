@@ -52,9 +52,12 @@ import { decideUsersAlterRequested } from "./decide/users-alter-requested.ts";
 import type { Decision } from "./decision.ts";
 import type { Event } from "./events.ts";
 import type { State } from "./state.ts";
+import { decideWithStateSyncing } from "./syncing/state-topics.ts";
 
 /** Every decision of the controller. An event goes in; the changes to commit, and an answer, come out. */
-export function decide(state: State, event: Event): Decision {
+export const decide = (state: State, event: Event): Decision => decideWithStateSyncing(state, event, decideEvent);
+
+function decideEvent(state: State, event: Event): Decision {
   switch (event.kind) {
     case "brokerRegistered":
       return decideBrokerRegistered(state, event);

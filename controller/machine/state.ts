@@ -42,6 +42,7 @@ import { isAvailableBroker } from "#contract/demoted-replicas.ts";
 import type { ReplacementDrain } from "#contract/drain.ts";
 import type { History } from "./history.ts";
 import { type Holdings, HoldingsDraft } from "./holdings.ts";
+import { type FlushCounts, NO_FLUSH_COUNTS, withCounted } from "./syncing/flush-counts.ts";
 
 /** Of a broker whose entry was rebuilt from what other brokers knew of it. */
 export const UNKNOWN_STORAGE = "" as StorageId;
@@ -126,6 +127,7 @@ export interface State {
   /** By topic id, then by partition. */
   readonly partitions: ReadonlyMap<TopicId, readonly PartitionRow[]>;
   readonly holdings: Holdings;
+  readonly flushCounts: FlushCounts;
   readonly deletions: ReadonlyMap<TopicId, DeletionRow>;
   readonly brokerConfigs: ReadonlyMap<string, ConfigMap>;
   readonly history: History;
@@ -175,6 +177,7 @@ export function stateOf(stored: StoredState, version: MetadataVersion, staticCon
     takenNames: new Map(stored.topics.map(({ name }) => [collisionKey(name), name])),
     partitions,
     holdings,
+    flushCounts: stored.topics.reduce((counts, topic) => withCounted(counts, topic, 1), NO_FLUSH_COUNTS),
     deletions: new Map(stored.deletions.map((row) => [row.topicId, row])),
     brokerConfigs: new Map(stored.brokerConfigs.map(({ broker, config }) => [broker, config])),
     history: stored.history,
@@ -314,7 +317,7 @@ export const topicLayers = (state: State): BrokerConfigLayers => ({
   static: withDefaultMinIsr(state.staticConfig),
 });
 
-export const topicConfigOf = (state: State, topic: TopicRow): TopicConfig =>
+export const topicConfigOf = (state: State, topic: Pick<TopicRow, "config">): TopicConfig =>
   effectiveTopicConfig(topic.config, topicLayers(state));
 
 export const clusterConfigOf = (state: State): BrokerConfig => effectiveBrokerConfig(topicLayers(state));

@@ -74,6 +74,7 @@ function topicRowOf(state: State, { topic, from, hasHistory }: TopicToRestore, r
     ...(mirror && { mirror }),
     ...(copiedConfig && { copiedConfig }),
     ...(closedLogs && { closedLogs }),
+    ...(topic.syncsWithUserTopics && { syncsWithUserTopics: true }),
     restore: { ...from, partitionCount, history: location === null ? "disks" : "store" },
     isRetentionPaused: true,
     ...(capped.reached < capped.wanted && { cappedReplication: capped }),

@@ -17,7 +17,9 @@ import { minIsrOf, minIsrSettingOf, withMinIsr } from "../min-isr.ts";
 import { unsetsThrottle, withoutMoveThrottles } from "../move-throttles.ts";
 import { rowChanges } from "../next-row/next-row.ts";
 import { plaintextProblem } from "../plaintext.ts";
-import { type State, topicByName, topicConfigOf, topicLayers } from "../state.ts";
+import { type State, topicByName, topicLayers } from "../state.ts";
+import { loosenedRows } from "../syncing/loosened-rows.ts";
+import { withoutStateSyncing, withStateSyncing } from "../syncing/state-topics.ts";
 import { withoutStoreChecks } from "../tiering/store-check.ts";
 import { isTiered } from "../tiering/store-location.ts";
 import { withConfiguredTiering } from "../tiering/topic-tiering.ts";
@@ -74,13 +76,14 @@ function alter(state: State, asked: Asked): Change | Problem {
     return { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: outcome.reason };
   };
   if (asked.kind === "topic") {
-    const topic = topicByName(state, asked.name);
-    if (topic === null) {
+    const stored = topicByName(state, asked.name);
+    if (stored === null) {
       return {
         errorCode: kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION,
         errorMessage: `The topic '${asked.name}' does not exist.`,
       };
     }
+    const topic = withoutStateSyncing(stored);
     const own = changed("topic", topic.config);
     if (isProblem(own)) return own;
     // While the topic is mirrored, the source's value takes the place of the cluster's default.
@@ -88,7 +91,7 @@ function alter(state: State, asked: Asked): Change | Problem {
     const row = withConfiguredTiering(state, { ...withoutPendingMinIsr(topic, asked), config }, topic);
     return typeof row === "string"
       ? { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: row }
-      : { kind: "topic", row };
+      : { kind: "topic", row: withStateSyncing(state, row) };
   }
   if (asked.name !== "" && !isRegistered(state, asked.name)) {
     return { errorCode: kafkaErrors.INVALID_REQUEST, errorMessage: `Broker '${asked.name}' does not exist.` };
@@ -133,22 +136,6 @@ function touchedTopics(after: State, settings: readonly Change[]): TopicRow[] {
   if (isDefaultTouched) return [...after.topics.values()];
   const named = new Set(settings.flatMap((change) => (change.kind === "topic" ? [change.row.topicId] : [])));
   return [...named].map((topicId) => after.topics.get(topicId)!);
-}
-
-function loosenedRows(topics: readonly TopicRow[], { before, after }: { before: State; after: State }): Change[] {
-  const changes: Change[] = [];
-  for (const topic of topics) {
-    const old = before.topics.get(topic.topicId)!;
-    const rows = before.partitions.get(topic.topicId) ?? [];
-    if (!rows.some((row) => row.synced)) continue;
-    const isLoosened =
-      topicConfigOf(before, old).flushMessages === 1 && topicConfigOf(after, topic).flushMessages !== 1;
-    if (!isLoosened) continue;
-    for (const row of rows) {
-      if (row.synced) changes.push(...rowChanges(before, row, { draft: { ...row, synced: false } }));
-    }
-  }
-  return changes;
 }
 
 function minIsrRows(topics: readonly TopicRow[], { before, after }: { before: State; after: State }): Change[] {

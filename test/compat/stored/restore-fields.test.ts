@@ -44,6 +44,7 @@ test.each([
   ["demotions.json", { brokers: [...STORED_DEMOTIONS.map((demotion) => ({ demotion })), {}] }],
   ["4770da8/demotions.json", { brokers: [...STORED_DEMOTIONS.map((demotion) => ({ demotion })), {}] }],
   ["releases.json", { history: { checkedEpoch: 1 }, brokers: [{ release: "0.8.0" }] }],
+  ["synced-offsets.json", { topics: [{ config: { "flush.messages": "1" }, syncsWithUserTopics: true }, {}] }],
   ["surplus-copy.json", { partitions: [{ leader: 2, surplus: [2], knownLoss: { keptEpoch: 0, keptEnd: 20 } }] }],
   ["power-loss.json", { partitions: [{ lossCheck: { awaited: [{ isSynced: true }] } }, { torn: [1] }] }],
   [
