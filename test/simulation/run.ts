@@ -345,6 +345,7 @@ export class Run {
       return this.#facts.fail(0, `not whole ${Math.round(this.#nowMs - healedMs)} ms after the last fault: ${why}`);
     checkAtEnd(this.#facts);
     checkHistoryRead(this.#facts);
+    this.#oracle.transactions.checkSyncedOutput();
   }
 
   /** Groups settle, and work off what is left of their input. */

@@ -10,7 +10,7 @@ interface Transaction extends ProducerSession {
   readonly client: string;
   readonly moves: readonly Move[];
   readonly startMs: number;
-  /** It has written to a topic with `flush.messages=1`. */
+  /** It has written to a synced topic, or its commit includes synced offsets. */
   isSynced: boolean;
 }
 
@@ -39,7 +39,7 @@ export class TransactionExcuses {
 
   acked({ topicId, batch }: Ack): void {
     const transaction = this.#transactions.findLast(({ client }) => client === batch.producer) as Transaction;
-    if (transaction.isSynced || !this.#facts.syncsEveryRecord(topicId)) return;
+    if (transaction.isSynced || !(this.#facts.syncsEveryRecord(topicId) || this.#facts.syncsOffsets())) return;
     transaction.isSynced = true;
     this.#facts.counters.syncedTransactions++;
   }
@@ -56,15 +56,22 @@ export class TransactionExcuses {
     return new Map(excused.map(({ name, moves }) => [name, moves]));
   }
 
+  /** The synced transactions whose output lacks a record because of a power loss. None of them may have committed. */
+  *withLostOutput(): Generator<string> {
+    for (const record of this.#facts.losses.flatMap(({ records }) => records)) {
+      if (record.phase !== "ongoing" || record.owner !== null || !isPowerLoss(record)) continue;
+      const [writer, other] = this.#writersOf(record);
+      if (writer?.isSynced && other === undefined && !this.has(writer.name)) yield writer.name;
+    }
+  }
+
   #excuse({ records, atMs }: Loss): void {
     let ongoing: LedgerRecord[] | undefined;
     for (const record of records) {
       if (record.phase === null) continue;
-      const cause = record.loss && causeOf(record.loss);
-      const isPowerLoss = cause === "powerLoss" || cause === "afterGap";
       const witness = record.phase === "ongoing" ? record : lastBefore(record, (ongoing ??= this.#ongoingRecords()));
       for (const { name, isSynced } of witness === undefined ? [] : this.#writersOf(witness)) {
-        if (!(isSynced && isPowerLoss) && !this.#excusedAtMs.has(name)) this.#excusedAtMs.set(name, atMs);
+        if (!(isSynced && isPowerLoss(record)) && !this.#excusedAtMs.has(name)) this.#excusedAtMs.set(name, atMs);
       }
     }
     this.#facts.counters.excusedTransactions = this.#excusedAtMs.size;
@@ -83,6 +90,11 @@ export class TransactionExcuses {
     );
     return new Map(begun.map((one) => [one.client, one])).values();
   }
+}
+
+function isPowerLoss({ loss }: LedgerRecord): boolean {
+  const cause = loss && causeOf(loss);
+  return cause === "powerLoss" || cause === "afterGap";
 }
 
 /**

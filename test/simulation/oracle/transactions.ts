@@ -162,6 +162,14 @@ export class TransactionOracle implements TransactionalObserver, CopyObserver, P
     return null;
   }
 
+  /** Call it at the end of a run: until then, a late replica may restore a lost record. */
+  checkSyncedOutput(): void {
+    for (const name of this.#transactions.excuses.withLostOutput()) {
+      if (this.#transactions.isCommitted(name) !== true) continue;
+      this.#facts.fail(11, `transaction ${name} is synced and committed, but a power loss took a part of its output`);
+    }
+  }
+
   checkNoOrphans(of: { sinceMs: number; limitMs: number }): void {
     checkNoOrphans(this.#facts, of);
   }

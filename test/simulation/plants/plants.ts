@@ -379,10 +379,16 @@ export const injectedBugs: readonly InjectedBug[] = [
     needs: "outages",
   },
   {
+    name: "offsets-not-synced",
+    replaces: "controller/machine/syncing/state-topics.ts",
+    story: "offsets, transaction state and share state stay unsynced beside a synced topic",
+    needs: "outages",
+  },
+  {
     name: "transaction-not-synced",
     replaces: "broker/transactions/transaction-sync.ts",
-    story: "a transaction on a topic with flush.messages=1 syncs neither its state nor its offsets",
-    needs: ["outages", "copiers"],
+    story: "a transaction with synced offsets does not sync its output",
+    needs: ["outages", "synced-input"],
   },
   {
     name: "claim-omitted",
