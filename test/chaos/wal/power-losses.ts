@@ -33,12 +33,7 @@ interface Round {
   readonly random: SeededRandom;
 }
 
-/** The internal topics are not synced, so a power loss excuses one unclean election for each of their partitions. */
-async function uncleanElectionsOf(cluster: ChaosCluster): Promise<{ count: number; excusedMax: number }> {
-  const { topics, partitions, uncleanElections } = (await cluster.status())!;
-  const internal = topics.filter(({ name }) => name.startsWith("__")).map(({ topicId }) => topicId);
-  return { count: uncleanElections, excusedMax: partitions.filter(({ topicId }) => internal.includes(topicId)).length };
-}
+const uncleanElectionsOf = async (cluster: ChaosCluster): Promise<number> => (await cluster.status())!.uncleanElections;
 
 /** Returns the number of acknowledged records that only the replay can have restored. */
 async function strike(synced: SyncedCluster, { round, workers, random }: Round): Promise<number> {
@@ -67,9 +62,8 @@ async function strike(synced: SyncedCluster, { round, workers, random }: Round):
   );
   if (!round.tears) {
     assert.deepEqual(brokers.map(intactReplaysOf), replays, "a broker found its write-ahead log torn");
-    const { count, excusedMax } = await uncleanElectionsOf(synced.cluster);
-    assert(count - electionsBefore.count <= excusedMax, "a synced partition had an unclean election");
   }
+  assert.equal(await uncleanElectionsOf(synced.cluster), electionsBefore, "a partition had an unclean election");
   const unreadable = await load.unreadable();
   assert(unreadable.length === 0, `${round.name}: ${unreadable.length} records are lost, such as ${unreadable[0]}`);
   const revertedBytes = lost.reduce((sum, file) => sum + file.revertedBytes, 0);
