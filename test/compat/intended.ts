@@ -33,6 +33,11 @@ export const corrected: readonly Corrected[] = [
     test: "controller/recovery/log-comparison.test.ts",
   },
   {
+    title: "While any user topic is synced, so are offsets, transaction state and share state",
+    reason: "A power loss reverted the acknowledged offsets of a synced topic.",
+    test: "controller/machine/syncing/state-topics.test.ts",
+  },
+  {
     title: "The topic of a deleted Topic is deleted after 24 hours",
     reason: "One kubectl delete or GitOps prune destroyed the records within seconds.",
     test: "operator/reconcilers/topic/deletion-delay.test.ts",
