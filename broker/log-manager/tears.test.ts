@@ -5,7 +5,7 @@ import { type Disk, replaceFile } from "#ports/disk.ts";
 import { CHECKPOINTS_NAME, decodeCheckpoints, encodeCheckpoints } from "../storage/directory/checkpoint-format.ts";
 import { batchOf } from "../storage/testing/log-fixture.ts";
 import { BLOCK_BYTES, commitsIn, walFileIdOf } from "../storage/wal/commit-format.ts";
-import { nameOf, SMALL_WAL, WalDirectory } from "./testing/wal-directory.ts";
+import { nameOf, SMALL_WAL, SYNCED, WalDirectory } from "./testing/wal-directory.ts";
 
 const SEGMENT = "orders-0/00000000000000000000.log";
 const SECTOR_BYTES = 512;
@@ -197,13 +197,15 @@ describe.each([
   const limits = { ...SMALL_WAL, ringBytesMax: 128 * 1024 };
 
   /** The last commit has two entries of partition 0. `before` is the ring without that commit. */
-  async function withWal(): Promise<{ directory: WalDirectory; path: string; before: Buffer; acknowledged: number }> {
+  async function withWal(
+    writeEarlier = (directory: WalDirectory): Promise<void> => directory.append(0, long("earlier")),
+  ): Promise<{ directory: WalDirectory; path: string; before: Buffer; acknowledged: number }> {
     const directory = new WalDirectory();
     let stall: Promise<void> | null = null;
     directory.wrapDisk = (disk) => withStalledCommits(disk, () => stall);
     await (await directory.start({ limits })).useWal();
     for (let count = 0; count < commits; count++) await directory.append(1, long("previous lap"));
-    await directory.append(0, long("earlier"));
+    await writeEarlier(directory);
     const [path, log] = [(await directory.walFiles())[0]!, directory.logs[0]!];
     const acknowledged = log.logEnd;
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -268,6 +270,34 @@ describe.each([
     const { directory, path } = await withWal();
     const both = (bytes: Buffer): Buffer => flipping("earlier")(zeroing("very last")(bytes));
     expect(await afterPowerLoss(directory, path, both)).toEqual(DAMAGED);
+  });
+
+  /** Too large for an entry, so it is synced in its segment. */
+  const appendLarge = (directory: WalDirectory): Promise<void> => directory.append(0, "large".padEnd(3000, "."));
+
+  test("proves with an intact entry of a torn commit that the batch before it was synced", async () => {
+    const { directory, path, acknowledged } = await withWal(appendLarge);
+    directory.crash({ losesPageCache: true });
+    await change(directory, path, zeroing("very last"));
+    await change(directory, SEGMENT, zeroing("large"));
+    const { torn, logs } = await directory.start();
+    expect([torn, logs[0]!.damage.ranges]).toEqual([[], [{ from: acknowledged - 1, to: acknowledged }]]);
+  });
+
+  test.each([
+    [0, TORN],
+    [1, DAMAGED],
+  ])("whose first entry of a segment is torn notices if %i synced bytes are missing", async (lostBytes, expected) => {
+    const { directory, path } = await withWal(async (one) => {
+      one.logs[0]!.configure({ ...SYNCED, segmentBytes: 1 });
+      await appendLarge(one);
+      one.logs[0]!.configure(SYNCED);
+    });
+    directory.crash({ losesPageCache: true });
+    await change(directory, path, zeroing("last"));
+    const segment = (await directory.disk.list("orders-0")).filter((name) => name.endsWith(".log")).toSorted()[1];
+    await change(directory, `orders-0/${segment}`, (bytes) => bytes.subarray(0, bytes.length - lostBytes));
+    expect(reportOf(await directory.start())).toEqual(expected);
   });
 
   test("leaves a zero tail above its replayed entries a tear", async () => {

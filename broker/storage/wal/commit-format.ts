@@ -188,6 +188,8 @@ function commitAt(bytes: Buffer, id: Buffer, { headerAt, isLast }: { headerAt: n
 
 export interface Entry {
   readonly memberId: number;
+  /** The size of its write, which is known even if the entry is invalid. */
+  readonly sizeBytes: number;
   /** Null if the entry is torn or damaged. */
   readonly content: Buffer | null;
 }
@@ -201,7 +203,7 @@ export function* entriesOf({ directory, entryBytes }: Commit, isWanted: (id: num
     if (!isWanted(memberId)) continue;
     const content = entryBytes.subarray(start, at);
     const isIntact = content.length > ENTRY.bytes && crc32c(content) === directory.readUInt32BE(slotAt + SLOT.crc);
-    yield { memberId, content: isIntact ? content : null };
+    yield { memberId, sizeBytes: at - start - ENTRY.bytes, content: isIntact ? content : null };
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Disk } from "#ports/disk.ts";
 import type { StoredWalFile, WalMember } from "../directory/stored-wal.ts";
-import { entriesOf } from "./commit-format.ts";
+import { entriesOf, type Entry } from "./commit-format.ts";
 import { readCommits } from "./wal-reader.ts";
 
 export interface LiveRange extends Omit<StoredWalFile, "members"> {
@@ -8,16 +8,15 @@ export interface LiveRange extends Omit<StoredWalFile, "members"> {
   readonly isLastKnown: boolean;
 }
 
-export interface LiveEntry {
+export interface LiveEntry extends Omit<Entry, "memberId"> {
   readonly member: WalMember;
   /** Of its commit. */
   readonly sequence: number;
-  /** Null if the entry is torn or damaged. */
-  readonly content: Buffer | null;
 }
 
 /**
- * Reads the live entries of these members, in no particular order. An entry's bytes are valid until `visit` resolves.
+ * Reads the live entries of these members. Only those of one commit are in order. An entry's bytes are valid until
+ * `visit` resolves.
  *
  * @returns false if a commit may be missing, so that any member may have lost entries.
  */
@@ -40,8 +39,8 @@ export async function readLiveEntries(
       if (!isLive(commit.sequence)) continue;
       found.add(commit.sequence);
       lastSequence = Math.max(lastSequence, commit.sequence);
-      for (const { memberId, content } of entriesOf(commit, (id) => byId.has(id))) {
-        entries.push({ member: byId.get(memberId)!, sequence: commit.sequence, content });
+      for (const { memberId, ...entry } of entriesOf(commit, (id) => byId.has(id))) {
+        entries.push({ member: byId.get(memberId)!, sequence: commit.sequence, ...entry });
       }
     }
     await visit(entries);

@@ -14,10 +14,8 @@ const SEGMENTS_AT_ONCE = 16;
 
 /** What a replay has done for one log. */
 export interface Replayed {
-  /** The end of its last entry. */
+  /** The end of its last entry that follows no torn one. */
   endOffset: Offset;
-  /** The end of its last entry before the commit that may have been in flight. */
-  endBeforeInFlight: Offset;
   /** An entry of this log is invalid in the commit that may have been in flight. */
   isTorn: boolean;
   /** Any other entry of this log is invalid, or may be missing. */
@@ -51,25 +49,25 @@ export async function replay(
   members: readonly WalMember[],
   inFlight: number | null = null,
 ): Promise<Map<WalMember, Replayed>> {
-  const ends = { endOffset: FIRST_OFFSET, endBeforeInFlight: FIRST_OFFSET };
-  const untouched = { ...ends, isTorn: false, hasLostEntries: false, hasLostSegments: false, error: null };
-  const results = new Map<WalMember, Replayed>(members.map((member) => [member, { ...untouched }]));
+  const faults = { isTorn: false, hasLostEntries: false, hasLostSegments: false, error: null };
+  const results = new Map<WalMember, Replayed>(members.map((one) => [one, { endOffset: FIRST_OFFSET, ...faults }]));
+  const tornBytes = new Map<WalMember, number>();
   const targets = new Map<string, Target>();
-  const collect = ({ member, sequence, content }: LiveEntry): void => {
+  const collect = ({ member, sequence, sizeBytes, content }: LiveEntry): void => {
     const result = results.get(member)!;
     const isInFlight = sequence === inFlight;
     result[isInFlight ? "isTorn" : "hasLostEntries"] ||= content === null;
+    const tornBefore = isInFlight ? (tornBytes.get(member) ?? 0) : 0;
+    if (content === null && isInFlight) tornBytes.set(member, tornBefore + sizeBytes);
     if (content === null) return;
     const write = writeOf(content);
     const path = `${member.folder}/${logName(write.segment.baseOffset)}`;
     const create = (): Target => ({ path, result, writes: [], firstPosition: null, sizeBytes: null });
     const target = targets.getOrInsertComputed(path, create);
     target.writes.push(write);
-    // An entry that follows a torn one continues bytes that were never durable.
-    if (!(isInFlight && result.isTorn))
-      target.firstPosition = Math.min(target.firstPosition ?? Infinity, write.position);
-    if (!isInFlight) result.endBeforeInFlight = higherOffset(result.endBeforeInFlight, write.endOffset);
-    result.endOffset = higherOffset(result.endOffset, write.endOffset);
+    // Entries continue synced bytes, even in a commit that was never synced. Only the torn entries were never durable.
+    target.firstPosition = Math.min(target.firstPosition ?? Infinity, write.position - tornBefore);
+    if (tornBefore === 0) result.endOffset = higherOffset(result.endOffset, write.endOffset);
   };
   const isComplete = await readLiveEntries(disk, file, members, async (entries) => {
     for (const entry of entries) collect(entry);

@@ -122,7 +122,7 @@ export class WalRecovery {
       }
       if (hasLostSegments) withoutSegment.push(member);
       if (!isWhole || hasLostSegments) incomplete.push(member);
-      else if (!hasLostEntries) start.noteSynced(member, isTorn ? result.endBeforeInFlight : endOffset);
+      else if (!hasLostEntries) start.noteSynced(member, endOffset);
       if (isTorn) torn.push(member);
       listing.end(file, member);
     }
