@@ -55,6 +55,21 @@ test.each([512, 1020])(
   },
 );
 
+test("no overwritten byte is a tear, despite a sector of zeros in the batch", async () => {
+  const batch = stamped(`${"a".repeat(500)}${"\0".repeat(1030)}end`);
+  const tornBytes: number[] = [];
+  for (let at = 0; at < batch.length; at++) {
+    const bytes = Buffer.from(batch).fill(batch[at]! ^ 0x33, at, at + 1);
+    if (await isTorn(bytes, 512)) tornBytes.push(at);
+  }
+  expect(tornBytes).toEqual([]);
+});
+
+test("a batch is torn if its lost sector had only one byte that was not zero", async () => {
+  const batch = stamped(`${"\0".repeat(600)}a${"\0".repeat(600)}end`);
+  expect(await isTorn(batch.fill(0, 512, 1024), 512)).toBe(true);
+});
+
 test("overwritten bytes are not a tear, although the last sector has only the final zero of the batch", async () => {
   const batch = stamped("a".repeat(100)).fill("b", 80, 90);
   expect([batch.at(-1), await isTorn(batch, 1025 - batch.length)]).toEqual([0, false]);

@@ -21,6 +21,8 @@ const CRC_BYTES = 4;
 const POLYNOMIAL = 0x82f63b78;
 /** How far the true end of a batch with a damaged length is searched, unless the length says more. */
 const SEARCH_BYTES = 1024 * 1024;
+/** One changed byte explains the CRC of a torn batch by chance: in 1 of 1,000 at this size, and more often above it. */
+const BYTE_SEARCH_BYTES_MAX = 16 * 1024;
 
 /**
  * Whether the invalid batch at `place` is explained by a write that reached the disk in part: the file ends within the
@@ -80,13 +82,16 @@ function hasCompleteBatch(bytes: Uint8Array): boolean {
  */
 function mayLackBytes(batch: Uint8Array, lostBytes: number): boolean {
   let difference = crcOf(batch, 0) ^ computeCrc(batch, 0);
-  const isCrcFlipped = (difference & (difference - 1)) === 0;
-  if (isCrcFlipped) return false;
+  const isCrcChanged = [0, 8, 16, 24].some((shift) => (difference & ~(0xff << shift)) === 0);
+  if (isCrcChanged) return false;
+  const mayBeLost = (at: number): boolean => at >= batch.length - lostBytes && batch[at] === 0;
   for (let bits = 1; bits <= 8 * (batch.length - CRC_END); bits++) {
     difference = difference < 0 ? ((difference ^ POLYNOMIAL) << 1) | 1 : difference << 1;
     if (lostBytes < CRC_BYTES && bits === 8 * lostBytes) return difference >>> bits === 0;
     const isOneBitFlipped = difference === 1;
     if (isOneBitFlipped) return false;
+    const isOneByteChanged = bits % 8 === 0 && difference >>> 8 === 0 && batch.length <= BYTE_SEARCH_BYTES_MAX;
+    if (isOneByteChanged && !mayBeLost(batch.length - bits / 8)) return false;
   }
   return true;
 }
