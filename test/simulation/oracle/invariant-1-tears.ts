@@ -1,5 +1,6 @@
 import { partitionKey } from "#base/ids.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
+import { storedEnds } from "./invariant-10-synced-batches.ts";
 import type { Invariant } from "./invariant.ts";
 import type { MirroredBatch } from "./mirrored-batch.ts";
 
@@ -24,6 +25,15 @@ export function tearsLoseNothing(facts: Facts): Invariant {
     fail(`but has lost the committed records from offset ${end} on`);
   };
   return {
+    // Recovery knows that no write below its checkpoint's synced end or high watermark was torn.
+    processStarted(broker) {
+      for (const { tearLike, mirrors } of facts.partitions.values()) {
+        const [offsets, mirror] = [tearLike.get(broker), mirrors.get(broker)];
+        if (offsets === undefined || mirror === undefined) continue;
+        const { syncedEnd, highWatermark } = storedEnds(mirror);
+        for (const offset of offsets) if (offset < Math.max(syncedEnd, highWatermark)) offsets.delete(offset);
+      }
+    },
     brokerSaid(broker, message) {
       // Further registrations of a process repeat the first.
       if (message.type !== "register" || facts.registered.has(broker)) return;

@@ -5,11 +5,18 @@ import type { Invariant } from "./invariant.ts";
 import type { MirroredBatch } from "./mirrored-batch.ts";
 import { batchIndexOf, type ReplicaMirror } from "./replica-mirror.ts";
 
-/** The intact ones of `batches` below the synced end in the broker's checkpoint, if that is undamaged. */
-export function syncedAmong({ folder }: ReplicaMirror, batches: readonly MirroredBatch[]): MirroredBatch[] {
+/** In the broker's checkpoint, or 0 if that is damaged. It omits a synced end that equals the recovery point. */
+export function storedEnds({ folder }: ReplicaMirror): { syncedEnd: number; highWatermark: number } {
   const file = folder.parent?.entries.get(CHECKPOINTS_NAME);
-  if (!(file instanceof FileNode) || file.isDamaged) return [];
-  const end = decodeCheckpoints(file.content).header?.syncedEnds?.find(([name]) => name === folder.name)?.[1] ?? 0;
+  if (!(file instanceof FileNode) || file.isDamaged) return { syncedEnd: 0, highWatermark: 0 };
+  const { header, entries } = decodeCheckpoints(file.content);
+  const syncedEnd = header?.syncedEnds?.find(([name]) => name === folder.name)?.[1] ?? 0;
+  return { syncedEnd, highWatermark: entries.get(folder.name)?.highWatermark ?? 0 };
+}
+
+/** The intact ones of `batches` below the stored synced end. */
+export function syncedAmong(mirror: ReplicaMirror, batches: readonly MirroredBatch[]): MirroredBatch[] {
+  const end = storedEnds(mirror).syncedEnd;
   return batches.filter(({ isIntact, baseOffset }) => isIntact && baseOffset < end);
 }
 

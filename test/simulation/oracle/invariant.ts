@@ -24,6 +24,7 @@ export interface RowChange {
 export interface Invariant {
   rowCommitted?(change: RowChange): void;
   brokerCommitted?(record: BrokerRecord, before: BrokerRecord | undefined): void;
+  processStarted?(broker: number): void;
   processEnded?(broker: number): void;
   commitLanded?(controllerEpoch: number, sequence: number): void;
   acked?(partition: PartitionFacts, ack: Ack): void;
