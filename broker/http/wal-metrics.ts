@@ -13,8 +13,13 @@ export function addWalMetrics(
   ]);
   metrics.gauge(
     "tidemark_wal_fill_ratio",
-    "Part of the write-ahead log that cannot be reused yet. At 1, each partition is synced separately.",
+    "Part of the write-ahead log that cannot be reused yet. At 1, commits wait until segments are synced.",
     () => [{ labels: {}, value: wal.usage?.fill ?? 0 }],
+  );
+  metrics.gauge(
+    "tidemark_wal_queued_bytes",
+    "Commits of the write-ahead log that wait for the disk. From 16 MiB on, the broker slows its producers.",
+    () => [{ labels: {}, value: wal.usage?.queuedBytes ?? 0 }],
   );
   const latencySeconds = metrics.histogram("tidemark_wal_commit_duration_seconds", {
     help: "Time to write and sync one commit of the write-ahead log. Its count is the number of commits.",

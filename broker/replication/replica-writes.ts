@@ -273,7 +273,7 @@ export class ReplicaWrites {
     // A coordinator's appends follow one another, as in a transaction's commit, so their waits would add up.
     if (blocksProducer || isInternalTopic(this.#replica.topic)) leadership.pushRecords();
     else this.#ports.pushModerator.onAppend(leadership, sizeBytes);
-    if (log.unwrittenBytes > UNWRITTEN_BYTES_MAX) this.#hold.close("unwritten");
+    if (log.unwrittenBytes > UNWRITTEN_BYTES_MAX || log.isThrottled) this.#hold.close("unwritten");
     this.#replica.producedBytes += sizeBytes;
     this.#traffic.bytesIn += sizeBytes;
   }
@@ -343,9 +343,13 @@ export class ReplicaWrites {
 
   /** The log has written or synced more records. */
   onAckable(): void {
+    this.#writeWaiters?.passed(this.#replica.log.ackableEnd);
+    this.resumeUnlessDiskIsBehind();
+  }
+
+  resumeUnlessDiskIsBehind(): void {
     const { log } = this.#replica;
-    this.#writeWaiters?.passed(log.ackableEnd);
-    if (log.unwrittenBytes < UNWRITTEN_BYTES_MAX / 2) this.#hold.open("unwritten");
+    if (log.unwrittenBytes < UNWRITTEN_BYTES_MAX / 2 && !log.isThrottled) this.#hold.open("unwritten");
   }
 
   /** Ends the hand-over and releases the held appends. */

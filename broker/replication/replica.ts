@@ -449,6 +449,10 @@ export class Replica implements LogListener {
     this.#reportIfSynced();
   }
 
+  onThrottleEnd(): void {
+    this.writes.resumeUnlessDiskIsBehind();
+  }
+
   /** Tells the controller if the row's `synced` flag is out of date. */
   #reportIfSynced(): void {
     if (this.leadership !== null) this.syncedReport.update(this.leadership, this);

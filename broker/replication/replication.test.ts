@@ -407,6 +407,17 @@ describe("a leader whose disk is slow", () => {
     expect(went).toEqual([1, 2]);
     expect(cluster.append(1, text, 0).kind).toBe("appended");
   });
+
+  test("holds appends while the write-ahead log throttles the partition", async () => {
+    await started([1], 1);
+    cluster.log(1).isThrottled = true;
+    expect(cluster.append(1, "queued", 0).kind).toBe("appended");
+    await settle();
+    expect(cluster.append(1, "waits", 0).kind).toBe("held");
+    cluster.log(1).isThrottled = false;
+    cluster.replica(1).onThrottleEnd();
+    expect(cluster.append(1, "waits", 0).kind).toBe("appended");
+  });
 });
 
 describe("a segment that cannot be read", () => {

@@ -38,6 +38,8 @@ import { unlessFull } from "./files/unless-full.ts";
 export interface LogListener {
   /** `ackableEnd` rose. */
   onAckable?(): void;
+  /** `isThrottled` may have ended, although `ackableEnd` has not risen. */
+  onThrottleEnd?(): void;
   /** `damage.ranges` changed. */
   onDamageChange?(): void;
   /** A write or fsync failed, so the page cache may differ from the disk. Called once. */
@@ -188,6 +190,10 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog, LinkedLog {
     if (this.isSyncAwaited && wal?.onDirectWrite(write.sizeBytes, awaitedSyncs) === true)
       this.#wal ??= new WalLink(this, wal);
     this.#wal?.onWrite(write);
+  }
+
+  get isThrottled(): boolean {
+    return this.#wal?.isThrottled === true;
   }
 
   onLoggedAhead(endOffset: Offset): void {

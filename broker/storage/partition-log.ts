@@ -244,6 +244,11 @@ export class PartitionLog {
     return this.#core.tail.unwrittenBytes;
   }
 
+  /** The log has entries in the write-ahead log's long queue, so a leader holds its appends. See LogListener. */
+  get isThrottled(): boolean {
+    return this.#core.isThrottled;
+  }
+
   /** Oldest first; the last is the active one. */
   get segments(): readonly Segment[] {
     return this.#core.segments;

@@ -409,9 +409,15 @@ const wal = [
   }),
   graph({
     title: "WAL fill level",
-    description: "The broker syncs segments from 50% on. At 100%, it syncs each partition separately.",
+    description: "The broker syncs segments from 50% on. At 100%, commits wait for that.",
     unit: "percentunit",
     lines: [{ query: `max by (pod) (tidemark_wal_fill_ratio${b})`, legend: "{{pod}}" }],
+  }),
+  graph({
+    title: "WAL queue",
+    description: "Commits that wait for the disk. From 16 MiB on, the broker slows its producers.",
+    unit: "bytes",
+    lines: [{ query: `max by (pod) (tidemark_wal_queued_bytes${b})`, legend: "{{pod}}" }],
   }),
   graph({
     title: "WAL bytes written",

@@ -90,12 +90,12 @@ export class PartitionLife {
   }
 
   /** Appends a record, unless the log takes none now. Most are small enough for the write-ahead log. */
-  append(): void {
+  append(valueBytesMax: number): void {
     const { log } = this;
     const { below, directory } = this.#process;
     if (log === null || this.#isPaused || log.hasFailed) return;
     const key = `key-${below(4)}`;
-    const value = `${this.#serial++}`.padEnd(below(30) === 0 ? 2500 : below(200), ".");
+    const value = `${this.#serial++}`.padEnd(below(30) === 0 ? 2500 : below(valueBytesMax), ".");
     const batch = buildBatch([{ key, value, timestamp: 1000 }]);
     const epoch = this.#epoch as LeaderEpoch;
     const { baseOffset } = log.appendAsLeader(batch, { leaderEpoch: epoch, nowMs: directory.clock.now() });

@@ -18,6 +18,9 @@ export const SMALL_WAL: WalLimits = {
   ringBytesMax: 64 * 1024,
   commitBytesMax: 8 * 1024,
   entryBytesMax: 2 * 1024,
+  congestedCommitsMin: 2,
+  queuedCommitsMax: 4,
+  stallMsMax: 50,
   busyLogsMin: 0,
   busyWritesMin: 1,
 };

@@ -5,6 +5,7 @@ import { FIRST_OFFSET } from "#base/ids.ts";
 import type { Random } from "#base/random.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { seededRandom } from "#base/testing/seeded-random.ts";
+import type { WalLimits } from "../../storage/wal/wal-limits.ts";
 import { delayedDisk } from "../../storage/testing/delayed-disk.ts";
 import type { Below } from "../../storage/testing/mortal-log.ts";
 import { type MortalProcess, PartitionLife } from "./partition-life.ts";
@@ -14,7 +15,10 @@ const PARTITIONS = 4;
 const PROCESSES = 4;
 /** A ring is created again soon after a failure. */
 const LIMITS = { ...SMALL_WAL, lapMsMax: 100 };
-const WAL_STEP = /^(write|sync) write-ahead-log\./;
+/** Two or three large records fill a commit. */
+const BURST_LIMITS = { ...LIMITS, commitBytesMax: 4096, heldBytesMax: 16 * 1024 };
+const VALUE_BYTES_MAX = { calm: 200, burst: 1900 };
+const WAL_STEP = /^(write|sync) (write-ahead-log\.\w+)/;
 const HANG_MS = 20_000;
 
 class BrokerProcess implements MortalProcess {
@@ -63,9 +67,12 @@ class WalLife {
   readonly #partitions: PartitionLife[];
   /** Between two operations on a partition. With long pauses the ring wraps, and its members outlive their entries. */
   readonly #pauseMsMax: number;
+  /** Commits and some fsyncs of segments are slow, so that the queue of commits and the ring are often full. */
+  readonly #hasBursts: boolean;
+  readonly #limits: WalLimits;
   #process!: BrokerProcess;
-  /** The ring has writes that no fsync has covered. */
-  #isCommitInFlight = false;
+  /** The files with writes that no fsync has covered. An evacuation may be synced during a commit of the ring. */
+  readonly #unsyncedWalFiles = new Set<string>();
   /** A commit may be torn on the disk, and no start has reported it yet. */
   #mayBeTorn = false;
 
@@ -74,22 +81,32 @@ class WalLife {
     this.#random = random;
     this.#below = below;
     this.#pauseMsMax = [20, 60, 150][below(3)]!;
-    const segmentBytes = [1500, 5000, 50_000][below(3)]!;
+    this.#hasBursts = below(2) === 0;
+    const queue = { queuedCommitsMax: [2, 6, 30][below(3)]!, stallMsMax: [5, 100][below(2)]! };
+    this.#limits = this.#hasBursts ? { ...BURST_LIMITS, ...queue } : LIMITS;
+    const segmentBytes = [1500, 5000, 50_000][below(3)]! * (this.#hasBursts ? 8 : 1);
     this.#partitions = Array.from({ length: PARTITIONS }, (_, at) => new PartitionLife(at, segmentBytes));
     const directory = this.#directory;
     const slowOneIn = [8, 25, 80][below(3)]!;
     directory.wrapDisk = (disk) => {
       const { clock } = directory;
       const delayMs = (): number => (below(20) === 0 ? below(60) : below(3));
-      return delayedDisk(disk, () => (below(slowOneIn) === 0 ? sleep(clock, delayMs()) : null));
+      return delayedDisk(disk, (operation, path) => {
+        const oneIn = path.startsWith("write-ahead-log.") ? 2 : 12;
+        if (this.#hasBursts && operation === "sync" && below(oneIn) === 0) return sleep(clock, below(30));
+        return below(slowOneIn) === 0 ? sleep(clock, delayMs()) : null;
+      });
     };
     directory.disk.onStep = (step) => {
       const [, written] = /^write orders-(\d+)\/\d+\.log /.exec(step) ?? [];
       const isTorn = written !== undefined && this.#process.stepsLeft === 1;
       if (isTorn) this.#partitions[Number(written)]!.cause = "its last write is torn";
       this.#process.onStep(step);
-      if (WAL_STEP.test(step)) this.#isCommitInFlight = step.startsWith("write");
-      if (WAL_STEP.test(step) && directory.disk.failNextSync) this.#mayBeTorn = true;
+      const [, operation, walFile] = WAL_STEP.exec(step) ?? [];
+      if (walFile === undefined) return;
+      if (operation === "write") this.#unsyncedWalFiles.add(walFile);
+      else this.#unsyncedWalFiles.delete(walFile);
+      if (directory.disk.failNextSync) this.#mayBeTorn = true;
     };
   }
 
@@ -107,7 +124,7 @@ class WalLife {
   #crash(): void {
     const [losesPageCache, keepsSomeSectors] = [this.#below(3) > 0, this.#below(2) === 0];
     this.#process.isDead = true;
-    this.#mayBeTorn ||= losesPageCache && keepsSomeSectors && this.#isCommitInFlight;
+    this.#mayBeTorn ||= losesPageCache && keepsSomeSectors && this.#unsyncedWalFiles.size > 0;
     if (losesPageCache) for (const partition of this.#partitions) partition.onPowerLoss();
     this.#directory.crash({ losesPageCache, ...(keepsSomeSectors ? { random: this.#random } : {}) });
   }
@@ -121,7 +138,7 @@ class WalLife {
       this.#process = process;
       directory.warnings.length = 0;
       if (this.#below(2) === 0) process.stepsLeft = 1 + this.#below(this.#below(2) === 0 ? 25 : 120);
-      await process.run(() => directory.start({ partitions: PARTITIONS, limits: LIMITS }));
+      await process.run(() => directory.start({ partitions: PARTITIONS, limits: this.#limits }));
       if (!process.isDead) break;
       this.#crash();
     }
@@ -142,7 +159,7 @@ class WalLife {
     await directory.folder.adopt("c1");
     for (const { log } of this.#partitions) await directory.disk.mount().syncFolder(log!.folder);
     for (const partition of this.#partitions) partition.cause = null;
-    this.#isCommitInFlight = false;
+    this.#unsyncedWalFiles.clear();
     this.#mayBeTorn = false;
   }
 
@@ -157,8 +174,11 @@ class WalLife {
         await sleep(clock, this.#below(pauseMsMax));
       }
     };
+    const valueBytesMax = VALUE_BYTES_MAX[this.#hasBursts ? "burst" : "calm"];
+    const produce = (partition: PartitionLife): Promise<void> =>
+      repeat([4, 12, this.#hasBursts ? 4 : 40][this.#below(3)]!, () => partition.append(valueBytesMax));
     await Promise.all([
-      ...this.#partitions.map((partition) => repeat([4, 12, 40][this.#below(3)]!, () => partition.append())),
+      ...this.#partitions.map(produce),
       ...this.#partitions.map((partition) => repeat(this.#pauseMsMax, () => partition.doSomething())),
       repeat(150, () => this.#disturb(process)),
     ]);

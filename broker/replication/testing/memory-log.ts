@@ -55,6 +55,7 @@ export class MemoryLog {
   readonly remote = null;
   readonly damage = { ranges: [], firstFrom: () => undefined };
   unwrittenBytes = 0;
+  isThrottled = false;
   readonly compaction = { hasHole: false, cleanedEnd: 0, supersededEnd: 0 };
   producers: { check(bytes: Uint8Array, at: number): ProducerCheck; committed(): void; openTransactionOf(): null } = {
     check: () => ({ kind: "append" }),

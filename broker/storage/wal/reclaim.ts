@@ -24,6 +24,7 @@ export async function syncMembers(clock: Clock, ring: Ring, members: readonly Ri
       const { member, end } = targets[taken++]!;
       while (!ring.isStopped && ring.fill < dueFill) await ring.nextCommit();
       await syncMember(clock, member, end);
+      ring.noteProgress();
     }
   };
   await Promise.all(Array.from({ length: SYNCS_AT_ONCE }, work));

@@ -2,15 +2,16 @@ import { assert } from "#base/assert.ts";
 import { FIRST_OFFSET, type Offset } from "#base/ids.ts";
 import type { WalMember } from "../directory/stored-wal.ts";
 import { encodeLogName, type SegmentWrite, type WalSegment } from "./commit-format.ts";
-import type { Ring, RingWriter } from "./ring.ts";
+import type { RingWriter } from "./commit-queue.ts";
+import type { Ring } from "./ring.ts";
 
 /** What the write-ahead log needs of an open log. */
 export interface MemberLog {
   readonly hasFailed: boolean;
   /** The records below this offset are durable, although their segment may not be synced. */
   onCommitted(endOffset: Offset): void;
-  /** The ring takes no more entries, and may have dropped the staged ones. */
-  onRingStopped(): void;
+  /** The ring has stopped or stalled: it takes no entries, and may never write the staged ones. */
+  onRingUnavailable(): void;
   /** Syncs the segments. False if the log fails, closes or is truncated first. */
   syncTo(end: Offset): Promise<boolean>;
 }
@@ -50,10 +51,11 @@ export class RingMember implements RingWriter {
 
   /** False if the write must be synced in its segment. */
   stage(write: SegmentWrite): boolean {
-    if (this.state !== "writing" || !this.ring.stage(this, write)) return false;
+    const sequence = this.state === "writing" ? this.ring.stage(this, write) : null;
+    if (sequence === null) return false;
     assert(write.endOffset > this.stagedEnd, "the live entries of a log are in the order of their offsets");
     this.stagedEnd = write.endOffset;
-    this.#segments.set(write.segment, this.ring.head.sequence);
+    this.#segments.set(write.segment, sequence);
     return true;
   }
 

@@ -1,9 +1,10 @@
 import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
-import type { Offset } from "#base/ids.ts";
 import type { WaitMeter } from "#base/wait-meter.ts";
 import type { Disk, DiskFile } from "#ports/disk.ts";
 import { BLOCK_BYTES, CommitBuilder, type SegmentWrite, walFileName } from "./commit-format.ts";
+import { CommitQueue, type RingPlace, type RingWriter, type SealedCommit } from "./commit-queue.ts";
+import type { WalLimits } from "./wal-limits.ts";
 import type { WalFile, WalListing } from "./wal-listing.ts";
 
 /** Written and synced at a time while a ring is created, so that no commit waits long behind it. */
@@ -12,38 +13,16 @@ const PREWRITE_BYTES = 4 * 1024 * 1024;
 /** The ring relieves the queue of fsyncs, so it must not wait in it. */
 const URGENT = { isUrgent: true };
 
-/** A log that writes entries. */
-export interface RingWriter {
-  readonly id: number;
-  readonly encodedName: Uint8Array;
-  /** Its entry that ends at this offset is durable, as are its earlier entries. */
-  onCommitted(endOffset: Offset): void;
-}
-
 export interface RingHost {
   readonly clock: Clock;
   readonly diskWaits: WaitMeter;
   readonly listing: WalListing;
+  readonly limits: WalLimits;
   onCommitted(commit: { sizeBytes: number; durationMs: number }): void;
+  /** The queued entries may wait for long, so their logs must sync their segments. */
+  onStalled(): void;
   /** The failed commit may be on disk. No later one is written. */
   onFailure(error: unknown): void;
-}
-
-/** The start of a commit, counted since the ring was created. */
-export interface RingPlace {
-  readonly sequence: number;
-  readonly bytes: number;
-}
-
-/** The entries of one commit, and whom to tell. */
-class Batch {
-  readonly builder: CommitBuilder;
-  readonly writers: RingWriter[] = [];
-  readonly endOffsets: Offset[] = [];
-
-  constructor(fileId: string, sizeBytesMax: number) {
-    this.builder = new CommitBuilder(fileId, sizeBytesMax);
-  }
 }
 
 /** Writes every block once: the first write to a block that is only reserved costs a commit of the file system. */
@@ -69,73 +48,103 @@ export async function createRingFile(
   }
 }
 
-/** Group commit for all logs: one write and fsync is in flight, and what is staged meanwhile goes into the next. */
+/**
+ * Group commit for all logs: one write and fsync is in flight, and what is staged meanwhile goes into the next commits.
+ * They also wait while the ring is full. If their logs synced their segments instead, those fsyncs would use up the
+ * volume's IOPS, the next burst would be larger still, and the broker would never return to the ring.
+ */
 export class Ring {
   readonly listed: WalFile;
   readonly #file: DiskFile;
   readonly #host: RingHost;
-  readonly #commitBytesMax: number;
   /** Without the first block, which identifies the file. */
   readonly #capacityBytes: number;
-  #staged: Batch;
-  #spare: Batch;
-  /** Where the staged commit will start. */
-  #head: RingPlace = { sequence: 1, bytes: 0 };
-  /** The durable checkpoint says that the commits before this place are no longer needed. */
+  readonly #queue: CommitQueue;
+  /** The durable checkpoint says that the commits before this place are no longer needed. They may still be queued. */
   #tailBytes = 0;
+  #syncedBytes = 0;
   /** Null while no commit is in flight or about to start. Never rejects. */
   #running: Promise<void> | null = null;
   #isStopped = false;
+  /** The ring is full, and its reclaiming has made no progress for `stallMsMax`. Ends when space is reused. */
+  #isStalled = false;
   #nextCommit: PromiseWithResolvers<void> | null = null;
+  /** Ends the wait of a commit for room. */
+  #onProgress: (() => void) | null = null;
 
-  constructor(host: RingHost, open: { listed: WalFile; file: DiskFile; commitBytesMax: number }) {
+  constructor(host: RingHost, { listed, file }: { listed: WalFile; file: DiskFile }) {
     this.#host = host;
-    this.listed = open.listed;
-    this.#file = open.file;
-    this.#commitBytesMax = open.commitBytesMax;
-    this.#capacityBytes = open.listed.sizeBytes - BLOCK_BYTES;
-    this.#staged = new Batch(open.listed.id, open.commitBytesMax);
-    this.#spare = new Batch(open.listed.id, open.commitBytesMax);
+    this.listed = listed;
+    this.#file = file;
+    this.#capacityBytes = listed.sizeBytes - BLOCK_BYTES;
+    this.#queue = new CommitQueue({ fileId: listed.id, capacityBytes: this.#capacityBytes, limits: host.limits });
   }
 
+  /** Where the commit that takes entries will start: after every commit that is written or queued. */
   get head(): RingPlace {
-    return this.#head;
+    return this.#queue.head;
   }
 
-  /** From 0 to 1: the part of the ring that cannot be reused yet, with the room that the next commit may need. */
+  /** The end of the last synced commit, counted like a place. */
+  get syncedBytes(): number {
+    return this.#syncedBytes;
+  }
+
+  /** The size of the sealed commits that are not synced yet. */
+  get queuedBytes(): number {
+    return this.head.bytes - this.#syncedBytes;
+  }
+
+  /** From 0 to 1: the part of the ring that cannot be reused yet, with the room that the next commits may need. */
   get fill(): number {
     // A commit that does not fit before the end of the file skips that space.
-    return Math.min(1, (this.#head.bytes - this.#tailBytes + 2 * this.#commitBytesMax) / this.#capacityBytes);
+    const neededBytes = this.head.bytes - this.#tailBytes + 2 * this.#host.limits.commitBytesMax;
+    return Math.min(1, neededBytes / this.#capacityBytes);
   }
 
   get isStopped(): boolean {
     return this.#isStopped;
   }
 
-  /** Copies the write into the next commit. False if that commit or the ring is full. */
-  stage(writer: RingWriter, write: SegmentWrite): boolean {
-    const batch = this.#staged;
-    if (this.#isStopped || this.fill === 1 || !batch.builder.add(writer, write)) return false;
-    batch.writers.push(writer);
-    batch.endOffsets.push(write.endOffset);
+  get takesEntries(): boolean {
+    return !this.#isStopped && !this.#isStalled;
+  }
+
+  /** Entries arrive faster than the disk takes them. */
+  get isCongested(): boolean {
+    return this.#queue.sealedCount >= this.#host.limits.congestedCommitsMin && this.takesEntries;
+  }
+
+  /** Copies the write into a commit, and returns that commit's sequence number. Null if the ring cannot take it. */
+  stage(writer: RingWriter, write: SegmentWrite): number | null {
+    if (!this.takesEntries || !this.#queue.add(writer, write)) return null;
+    const { sequence } = this.head;
     this.#running ??= this.#run();
-    return true;
+    return sequence;
+  }
+
+  /** Reclaiming has synced another log. */
+  noteProgress(): void {
+    this.#onProgress?.();
   }
 
   /** The segments of all commits before `place` are synced, and the checkpoint says so durably. */
   reuseBefore(place: RingPlace): void {
     assert(place.sequence <= this.listed.firstSequence, "space is reused only after its entries have ended");
-    assert(this.#tailBytes <= place.bytes && place.bytes <= this.#head.bytes, "the tail moves towards the head");
+    assert(this.#tailBytes <= place.bytes && place.bytes <= this.head.bytes, "the tail moves towards the head");
     this.#tailBytes = place.bytes;
+    this.#isStalled = false;
+    this.#onProgress?.();
   }
 
   /** Drops the staged entries. Their logs must sync their segments instead. */
   stop(): void {
     this.#isStopped = true;
+    this.#onProgress?.();
     this.#wake();
   }
 
-  /** Resolves after the next commit, or when the ring stops. */
+  /** Resolves after the next commit, when a commit finds no room, or when the ring stops. */
   nextCommit(): Promise<void> {
     this.#nextCommit ??= Promise.withResolvers();
     return this.#nextCommit.promise;
@@ -157,9 +166,12 @@ export class Ring {
     try {
       do {
         // The writes of this turn of the event loop go along.
-        await new Promise<void>((resolve) => clock.soon(resolve));
-        if (!this.#isStopped) await diskWaits.measure(clock, this.#commit());
-      } while (!this.#isStopped && !this.#staged.builder.isEmpty);
+        if (this.#queue.sealedCount === 0) await new Promise<void>((resolve) => clock.soon(resolve));
+        if (this.#isStopped) break;
+        const commit = this.#queue.oldest();
+        if (this.#hasRoomFor(commit)) await diskWaits.measure(clock, this.#commit(commit));
+        else await this.#awaitProgress();
+      } while (!this.#isStopped && !this.#queue.isEmpty);
     } catch (error) {
       this.stop();
       this.#host.onFailure(error);
@@ -167,32 +179,46 @@ export class Ring {
     this.#running = null;
   }
 
-  async #commit(): Promise<void> {
+  #hasRoomFor({ bytes, sizeBytes }: SealedCommit): boolean {
+    return bytes + sizeBytes - this.#tailBytes <= this.#capacityBytes;
+  }
+
+  /** One segment whose fsync hangs blocks the reclaiming, and must not stop the other logs. */
+  async #awaitProgress(): Promise<void> {
+    const { clock, diskWaits, limits } = this.#host;
+    const progress = new Promise<void>((resolve) => (this.#onProgress = resolve));
+    this.#wake();
+    // No acknowledgement waits for a stalled ring.
+    if (this.#isStalled) return await progress;
+    const timer = clock.after(limits.stallMsMax, () => {
+      this.#isStalled = true;
+      this.#onProgress?.();
+      this.#host.onStalled();
+    });
+    await diskWaits.measure(clock, progress);
+    timer.cancel();
+  }
+
+  async #commit(commit: SealedCommit): Promise<void> {
     const { clock, listing } = this.#host;
-    const batch = this.#staged;
-    [this.#staged, this.#spare] = [this.#spare, batch];
-    const { sizeBytes } = batch.builder;
-    const { sequence } = this.#head;
-    const roomBytes = this.#capacityBytes - (this.#head.bytes % this.#capacityBytes);
-    const skippedBytes = sizeBytes > roomBytes ? roomBytes : 0;
-    const start = this.#head.bytes + skippedBytes;
-    this.#head = { sequence: sequence + 1, bytes: start + sizeBytes };
-    assert(this.#head.bytes - this.#tailBytes <= this.#capacityBytes, "a commit overwrites no live entry");
+    const { sequence, batch, sizeBytes, skippedBytes } = commit;
+    // A power loss can then tear only the last commit, and leaves no gap.
+    assert(sequence === this.listed.lastSequence + 1, "a commit is written only after the previous one is synced");
+    assert(this.#hasRoomFor(commit), "a commit overwrites no live entry");
     const chunks = batch.builder.finish({ sequence, checkpointGeneration: listing.checkpointGeneration });
-    const position = BLOCK_BYTES + (start % this.#capacityBytes);
+    const position = BLOCK_BYTES + (commit.bytes % this.#capacityBytes);
     const startMs = clock.monotonic();
     // Deleted records would otherwise stay at the end of the ring.
     if (skippedBytes > 0) await this.#file.write([new Uint8Array(skippedBytes)], this.listed.sizeBytes - skippedBytes);
     if (this.#file.writeNow?.(chunks, position) !== true) await this.#file.write(chunks, position);
     await this.#file.sync(URGENT);
-    assert(sequence === this.listed.lastSequence + 1, "commits become durable in order, without a gap");
     this.listed.lastSequence = sequence;
+    this.#syncedBytes = commit.bytes + sizeBytes;
     const { writers, endOffsets } = batch;
     // If the entries have ended meanwhile, a truncation may have given their offsets to other records.
     const liveCount = sequence < this.listed.firstSequence ? 0 : writers.length;
     for (let at = 0; at < liveCount; at++) writers[at]!.onCommitted(endOffsets[at]!);
-    writers.length = 0;
-    endOffsets.length = 0;
+    this.#queue.removeOldest();
     this.#wake();
     this.#host.onCommitted({ sizeBytes, durationMs: clock.monotonic() - startMs });
   }

@@ -1,7 +1,11 @@
 const RING_BYTES_MAX = 128 * 1024 * 1024;
 const COMMIT_BYTES_MAX = 1024 * 1024;
 const ENTRY_BYTES_MAX = 64 * 1024;
-const HELD_BYTES_MAX = 4 * 1024 * 1024;
+const CONGESTED_COMMITS_MIN = 16;
+/** Leaves room for the replication windows of two leaders. */
+const QUEUED_COMMITS_MAX = 80;
+const STALL_MS_MAX = 500;
+const HELD_BYTES_MAX = 16 * 1024 * 1024;
 const BUSY_LOGS_MIN = 4;
 const BUSY_WRITES_MIN = 100;
 const LAP_MS_MAX = 600_000;
@@ -10,8 +14,14 @@ const LAP_MS_MAX = 600_000;
 export interface WalLimits {
   /** A multiple of the block size. It also bounds the time of a replay. */
   readonly ringBytesMax: number;
-  /** A multiple of the block size, and at most an eighth of the ring. The ring has two buffers of this size. */
+  /** A multiple of the block size, and at most an eighth of the ring. Each queued commit takes this much memory. */
   readonly commitBytesMax: number;
+  /** While so many commits are queued, a leader appends to a log only after the log's queued entries are durable. */
+  readonly congestedCommitsMin: number;
+  /** Beyond this, a write is synced in its segment. Only followers of many leaders get here, or thousands of logs. */
+  readonly queuedCommitsMax: number;
+  /** Commits wait this long for any progress in reclaiming a full ring. Their logs then sync their segments. */
+  readonly stallMsMax: number;
   /** A larger write is synced in its segment: writing it twice would cost more than its own fsync. */
   readonly entryBytesMax: number;
   /** Copies of writes that wait in memory for their log's fsync, for all logs together. */
@@ -26,6 +36,9 @@ export interface WalLimits {
 export const WAL_LIMITS: WalLimits = {
   ringBytesMax: RING_BYTES_MAX,
   commitBytesMax: COMMIT_BYTES_MAX,
+  congestedCommitsMin: CONGESTED_COMMITS_MIN,
+  queuedCommitsMax: QUEUED_COMMITS_MAX,
+  stallMsMax: STALL_MS_MAX,
   entryBytesMax: ENTRY_BYTES_MAX,
   heldBytesMax: HELD_BYTES_MAX,
   busyLogsMin: BUSY_LOGS_MIN,

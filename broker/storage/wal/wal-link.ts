@@ -8,11 +8,12 @@ import type { WalLimits } from "./wal-limits.ts";
 export interface LinkedLog {
   readonly folder: { readonly path: string; readonly topicId: TopicId };
   readonly config: LogConfig;
-  readonly ends: { readonly syncedEnd: Offset };
+  readonly ends: { readonly syncedEnd: Offset; readonly ackableEnd: Offset };
   readonly epochs: { readonly version: number };
   readonly turns: { readonly isStable: boolean; readonly version: number };
   readonly failure: unknown;
   readonly isClosed: boolean;
+  readonly listener: { onThrottleEnd?(): void } | null;
   onLoggedAhead(endOffset: Offset): void;
   /** Starts the fsync that the configuration asks for, unless the link `isCovering`. */
   syncIfDue(): void;
@@ -57,6 +58,7 @@ export class WalLink implements MemberLog {
   #anchor: Anchor | null = null;
   /** Copies of the writes that followed the anchor while its fsync ran. A busy log would otherwise never catch up. */
   #held: SegmentWrite[] = [];
+  #heldBytes = 0;
   #progress: PromiseWithResolvers<void> | null = null;
 
   constructor(log: LinkedLog, host: LinkHost) {
@@ -66,6 +68,12 @@ export class WalLink implements MemberLog {
 
   get hasFailed(): boolean {
     return this.#log.failure !== null;
+  }
+
+  /** See PartitionLog.isThrottled. */
+  get isThrottled(): boolean {
+    const member = this.#member;
+    return member !== null && member.ring.isCongested && member.stagedEnd > this.#log.ends.ackableEnd;
   }
 
   /** Called when the page cache has the write, while its chunks are still valid. */
@@ -94,11 +102,21 @@ export class WalLink implements MemberLog {
 
   #add(write: SegmentWrite): boolean {
     const member = this.#member;
-    if (member?.state !== "writing" || member.ring.isStopped) return false;
-    if (this.#log.ends.syncedEnd >= this.#anchor!.endOffset) return member.stage(write);
+    if (member?.state !== "writing" || !member.ring.takesEntries) return false;
+    return this.#log.ends.syncedEnd >= this.#anchor!.endOffset ? member.stage(write) : this.#hold(write);
+  }
+
+  #hold(write: SegmentWrite): boolean {
     const host = this.#host;
-    if (host.heldBytes + write.sizeBytes > host.limits.heldBytesMax) return false;
+    const { heldBytesMax, commitBytesMax } = host.limits;
+    // Half is reserved for the logs that hold writes already. Otherwise thousands of logs would take the memory from
+    // each other, and none would keep its writes until its fsync ends.
+    const bytesMax = this.#held.length === 0 ? heldBytesMax / 2 : heldBytesMax;
+    if (host.heldBytes + write.sizeBytes > bytesMax) return false;
+    // So many bytes are worth an fsync, and a segment that hangs must not take the memory of the others.
+    if (this.#heldBytes + write.sizeBytes > commitBytesMax) return false;
     host.heldBytes += write.sizeBytes;
+    this.#heldBytes += write.sizeBytes;
     this.#held.push({ ...write, chunks: [Buffer.concat(write.chunks)] });
     return true;
   }
@@ -117,8 +135,9 @@ export class WalLink implements MemberLog {
     this.#wake();
   }
 
-  onRingStopped(): void {
+  onRingUnavailable(): void {
     this.bypass();
+    this.#log.listener?.onThrottleEnd?.();
   }
 
   /** What is written and not durable yet is synced in its segment after all. */
@@ -176,7 +195,8 @@ export class WalLink implements MemberLog {
   #takeHeld(): SegmentWrite[] {
     const held = this.#held;
     this.#held = [];
-    for (const { sizeBytes } of held) this.#host.heldBytes -= sizeBytes;
+    this.#host.heldBytes -= this.#heldBytes;
+    this.#heldBytes = 0;
     return held;
   }
 

@@ -66,9 +66,10 @@ export class WriteAheadLog implements LinkHost {
   }
 
   /** Null without a ring. */
-  get usage(): { sizeBytes: number; fill: number; logCount: number } | null {
-    const ring = this.#ring;
-    return ring && { sizeBytes: ring.listed.sizeBytes, fill: ring.fill, logCount: ring.listed.members.size };
+  get usage(): { sizeBytes: number; fill: number; queuedBytes: number; logCount: number } | null {
+    if (this.#ring === null) return null;
+    const { listed, fill, queuedBytes } = this.#ring;
+    return { sizeBytes: listed.sizeBytes, fill, queuedBytes, logCount: listed.members.size };
   }
 
   start(options: WalOptions): void {
@@ -218,10 +219,12 @@ export class WriteAheadLog implements LinkHost {
       clock,
       diskWaits,
       listing,
+      limits: this.limits,
+      onStalled: () => this.#bypassRing(),
       onCommitted: (commit: { sizeBytes: number; durationMs: number }) => this.#options?.onCommitted?.(commit),
       onFailure: (error: unknown) => this.#onFailure(error),
     };
-    const ring = new Ring(host, { listed, file, commitBytesMax });
+    const ring = new Ring(host, { listed, file });
     listing.files.add(listed);
     this.recovery.inUse = listed;
     this.#ring = ring;
@@ -238,13 +241,13 @@ export class WriteAheadLog implements LinkHost {
     const { clock } = this.#host;
     let lap = { startMs: clock.monotonic(), startBytes: 0 };
     return every(clock, CHECK_MS, () => {
-      const [nowMs, { bytes }] = [clock.monotonic(), ring.head];
+      const [nowMs, bytes] = [clock.monotonic(), ring.syncedBytes];
       if (bytes - lap.startBytes >= ring.listed.sizeBytes) lap = { startMs: nowMs, startBytes: bytes };
       if (!this.#isAllowed || nowMs - lap.startMs >= this.limits.lapMsMax) this.#stopRing();
     });
   }
 
-  /** Syncs the segments, stores that in the checkpoint, and only then reuses their space. */
+  /** Syncs the segments, also for the queued commits, stores that in the checkpoint, and only then reuses space. */
   async #reclaim(ring: Ring): Promise<void> {
     const place = ring.head;
     await this.#syncOrEvacuate(ring);
@@ -268,7 +271,11 @@ export class WriteAheadLog implements LinkHost {
   #stopRing(): void {
     if (this.#state === "creating" || this.#state === "active") this.#enter("stopping");
     this.#ring?.stop();
-    for (const { log } of this.#members) log.onRingStopped();
+    this.#bypassRing();
+  }
+
+  #bypassRing(): void {
+    for (const { log } of this.#members) log.onRingUnavailable();
   }
 
   /** If the entries of a failed log cannot be moved, the file stays listed until that log is recovered. */

@@ -15,10 +15,15 @@ export interface WalPlan {
 
 export function walPlanOf(random: SeededRandom): WalPlan {
   const ringBytesMax = random.pick([32, 32, 64, 64, 128, 512]) * KIB;
+  // A stream of its own keeps the other choices of the known seeds.
+  const queue = random.split("queue");
   return {
     limits: {
       ringBytesMax,
       commitBytesMax: Math.min(random.pick([4, 8]) * KIB, ringBytesMax / 8),
+      congestedCommitsMin: queue.pick([1, 2]),
+      queuedCommitsMax: queue.pick([2, 16]),
+      stallMsMax: queue.pick([5, 500]),
       entryBytesMax: random.pick([KIB / 2, 3 * KIB, 3 * KIB]),
       heldBytesMax: random.pick([KIB, 64 * KIB]),
       busyLogsMin: 0,
