@@ -89,6 +89,7 @@ function formOf(needs: readonly string[], { hasPlant }: { readonly hasPlant: boo
     hasWal,
     hasDeadLetters,
     hasDegradation: needs.includes("degradation"),
+    hasBurst: needs.includes("burst"),
     hasDelayedAcks: needs.includes("delayed-acks"),
     hasStaleCoordinators: needs.includes("stale-coordinators"),
     lateDelivery: needs.includes("late-delivery") ? "all" : hasPlant ? "none" : "some",
@@ -117,7 +118,8 @@ async function main(): Promise<void> {
   const unknown = needs.find((kind) => !known.includes(kind));
   if (unknown !== undefined)
     return rejectUsage(`unknown value "${unknown}" for --with; use one of: ${known.join(", ")}`);
-  if (needs.includes("degradation") && needs.length > 1) return rejectUsage("--with degradation cannot be combined");
+  const exclusive = needs.find((kind) => kind === "degradation" || kind === "burst");
+  if (exclusive !== undefined && needs.length > 1) return rejectUsage(`--with ${exclusive} cannot be combined`);
   const form = formOf(needs, { hasPlant: injected !== null });
   const wanted = needs.filter((kind) => MODES.every((mode) => mode !== kind));
   const { runSeed } = await import("./run-seed.ts");

@@ -27,6 +27,7 @@ import { seedsWithoutLateDelivery } from "./seeds.ts";
 import { SimulatedSharers } from "./sharers.ts";
 import { SimulatedTiering } from "./tiering/simulated-tiering.ts";
 import { TopicChanges } from "./topic-changes.ts";
+import { burstRunPlanOf } from "./wal/burst.ts";
 import { PowerLosses } from "./wal/power-losses.ts";
 import { setWalLimits } from "./wal/wal-plan.ts";
 import { SimulatedClient, type TopicPlan } from "./workload.ts";
@@ -76,6 +77,11 @@ export interface RunResult {
 const polledTopicsOf = ({ workload, hasSharers, backup }: RunPlan): TopicPlan[] =>
   workload.topics.filter(({ isOutput, isMirrored }) => isOutput || isMirrored || hasSharers || backup !== null);
 
+function runPlanOf(seed: number, random: SeededRandom, form: RunForm): RunPlan {
+  if (form.hasBurst) return burstRunPlanOf(random);
+  return form.hasDegradation ? degradedRunPlanOf(seed, random) : planOf(random.split("plan"), form);
+}
+
 /** One seed: a cluster, its clients, its faults, and the oracle that watches them. */
 export class Run {
   readonly #seed: number;
@@ -120,11 +126,10 @@ export class Run {
   constructor(seed: number, options: RunOptions) {
     this.#seed = seed;
     const random = new SeededRandom(seed, "run");
-    this.#plan = options.hasDegradation ? degradedRunPlanOf(seed, random) : planOf(random.split("plan"), options);
+    this.#plan = runPlanOf(seed, random, options);
     setWalLimits(this.#plan.wal);
-    const hasOwnFaults = [options.hasOutages, options.hasHealing, options.hasDegradation, options.hasWal].includes(
-      true,
-    );
+    const hasOwnFaults =
+      this.#plan.degradation !== undefined || [options.hasOutages, options.hasHealing, options.hasWal].includes(true);
     const isShort = options.isTiered || [options.hasSchemas, options.hasMirror, options.hasDeadLetters].includes(true);
     this.#least = options.damage === "dense" || hasOwnFaults ? DENSE : isShort ? TIERED : ORDINARY;
     const scheduler = new Scheduler(random.split("scheduler"));

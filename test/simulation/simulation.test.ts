@@ -33,6 +33,12 @@ describe("the simulator", () => {
     expect(alone.seeds[0]?.counters).toEqual(seeds[1]?.counters);
   });
 
+  test("brokers on limited volumes return to their write-ahead logs after a burst", async () => {
+    const { seeds, exitCode } = await run(["--seed", "1", "--with", "burst"]);
+    expect(seeds).toMatchObject([{ violation: null, bugs: [] }]);
+    expect(exitCode).toBe(0);
+  });
+
   test("rejects an unknown value of --with before it runs a seed", async () => {
     expect(await run(["--with", "mirrors"])).toMatchObject({ lines: [], exitCode: 2 });
   });

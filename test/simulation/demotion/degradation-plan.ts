@@ -2,6 +2,7 @@ import type { RunPlan } from "../plan.ts";
 import type { TopicPlan } from "../workload.ts";
 import type { SeededRandom } from "../../harness/random.ts";
 import { PROBATION_MS, SCENARIOS } from "./scenarios.ts";
+import type { Scenario } from "./trial.ts";
 
 /** By broker: its node. */
 const LAYOUTS = [
@@ -16,9 +17,12 @@ const TWO_REPLICA_LAYOUTS = [
   [0, 1, 2],
 ];
 
-/** A cluster with the default timeouts and little traffic. Consecutive seeds have consecutive scenarios. */
-export function degradedRunPlanOf(seed: number, random: SeededRandom): RunPlan {
-  const scenario = SCENARIOS[seed % SCENARIOS.length]!;
+/** Consecutive seeds have consecutive scenarios. */
+export const degradedRunPlanOf = (seed: number, random: SeededRandom): RunPlan =>
+  scenarioRunPlanOf(SCENARIOS[seed % SCENARIOS.length]!, random);
+
+/** A cluster with the default timeouts and little traffic. */
+export function scenarioRunPlanOf(scenario: Scenario, random: SeededRandom): RunPlan {
   const { needs, probationMs = PROBATION_MS } = scenario;
   const machineOf = random.pick(needs === "twoReplicas" ? TWO_REPLICA_LAYOUTS : LAYOUTS);
   const allLead = needs === "allLeaders" || needs === "twoReplicas";
