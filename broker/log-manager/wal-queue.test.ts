@@ -184,7 +184,8 @@ test("some logs return to the ring although the memory cannot hold the writes of
   const scene = await Scene.of({ heldBytesMax: 4000 }, 8);
   scene.hold(SEGMENTS);
   for (const partition of scene.logs.keys()) await scene.write(partition, 1, "large".padEnd(3000, "."));
-  for (let turn = 0; turn < 10; turn++) for (const partition of scene.logs.keys()) await scene.write(partition, 1, "x".repeat(100));
+  for (let turn = 0; turn < 10; turn++)
+    for (const partition of scene.logs.keys()) await scene.write(partition, 1, "x".repeat(100));
   await scene.releaseAll();
   expect(scene.logs.filter((log) => log.syncedEnd < log.logEnd).length).toBeGreaterThan(0);
 });
@@ -195,4 +196,15 @@ test("a segment that hangs holds no more than one commit's worth of writes", asy
   await scene.write(0, 1, "large".padEnd(3000, "."));
   await scene.write(0, 50);
   expect(scene.store.wal.heldBytes).toBeLessThanOrEqual(LIMITS.commitBytesMax);
+});
+
+test("a large write uses the ring while many logs wait for an fsync, unless the ring's queue is long too", async () => {
+  const scene = await Scene.of({ crowdedSyncsMin: 2 }, 5);
+  scene.hold(SEGMENTS);
+  for (const partition of [0, 1, 2]) await scene.write(partition, 1, "large".padEnd(3000, "."));
+  expect(scene.unacknowledged).toEqual([1, 1, 0, 0, 0]);
+  scene.hold(/^write-ahead-log\.|^orders-[01]\//);
+  await scene.write(3, 4);
+  await scene.write(4, 1, "large".padEnd(3000, "."));
+  expect(scene.unacknowledged).toEqual([1, 1, 0, 4, 0]);
 });

@@ -192,6 +192,10 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog, LinkedLog {
     this.#wal?.onWrite(write);
   }
 
+  get awaitedSyncs(): number {
+    return this.folder.shared.awaitedSyncs;
+  }
+
   get isThrottled(): boolean {
     return this.#wal?.isThrottled === true;
   }

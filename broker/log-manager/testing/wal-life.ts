@@ -16,7 +16,7 @@ const PROCESSES = 4;
 /** A ring is created again soon after a failure. */
 const LIMITS = { ...SMALL_WAL, lapMsMax: 100 };
 /** Two or three large records fill a commit. */
-const BURST_LIMITS = { ...LIMITS, commitBytesMax: 4096, heldBytesMax: 16 * 1024 };
+const BURST_LIMITS = { ...LIMITS, commitBytesMax: 4096, heldBytesMax: 16 * 1024, crowdedSyncsMin: 1 };
 const VALUE_BYTES_MAX = { calm: 200, burst: 1900 };
 const WAL_STEP = /^(write|sync) (write-ahead-log\.\w+)/;
 const HANG_MS = 20_000;

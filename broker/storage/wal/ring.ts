@@ -115,6 +115,11 @@ export class Ring {
     return this.#queue.sealedCount >= this.#host.limits.congestedCommitsMin && this.takesEntries;
   }
 
+  /** A second copy of a large write would not delay other entries much. */
+  get hasShortQueue(): boolean {
+    return this.#queue.sealedCount <= this.#host.limits.congestedCommitsMin / 4;
+  }
+
   /** Copies the write into a commit, and returns that commit's sequence number. Null if the ring cannot take it. */
   stage(writer: RingWriter, write: SegmentWrite): number | null {
     if (!this.takesEntries || !this.#queue.add(writer, write)) return null;

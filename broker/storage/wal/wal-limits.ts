@@ -5,6 +5,7 @@ const CONGESTED_COMMITS_MIN = 16;
 /** Leaves room for the replication windows of two leaders. */
 const QUEUED_COMMITS_MAX = 80;
 const STALL_MS_MAX = 500;
+const CROWDED_SYNCS_MIN = 16;
 const HELD_BYTES_MAX = 16 * 1024 * 1024;
 const BUSY_LOGS_MIN = 4;
 const BUSY_WRITES_MIN = 100;
@@ -24,6 +25,8 @@ export interface WalLimits {
   readonly stallMsMax: number;
   /** A larger write is synced in its segment: writing it twice would cost more than its own fsync. */
   readonly entryBytesMax: number;
+  /** While so many logs wait for an fsync, IOPS are the scarcer resource, and entries may be twice as large. */
+  readonly crowdedSyncsMin: number;
   /** Copies of writes that wait in memory for their log's fsync, for all logs together. */
   readonly heldBytesMax: number;
   /** A ring is created after `busyWritesMin` small writes in a second, each while so many logs wait for an fsync. */
@@ -40,6 +43,7 @@ export const WAL_LIMITS: WalLimits = {
   queuedCommitsMax: QUEUED_COMMITS_MAX,
   stallMsMax: STALL_MS_MAX,
   entryBytesMax: ENTRY_BYTES_MAX,
+  crowdedSyncsMin: CROWDED_SYNCS_MIN,
   heldBytesMax: HELD_BYTES_MAX,
   busyLogsMin: BUSY_LOGS_MIN,
   busyWritesMin: BUSY_WRITES_MIN,

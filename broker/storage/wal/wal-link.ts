@@ -8,6 +8,8 @@ import type { WalLimits } from "./wal-limits.ts";
 export interface LinkedLog {
   readonly folder: { readonly path: string; readonly topicId: TopicId };
   readonly config: LogConfig;
+  /** See SharedStorage. */
+  readonly awaitedSyncs: number;
   readonly ends: { readonly syncedEnd: Offset; readonly ackableEnd: Offset };
   readonly epochs: { readonly version: number };
   readonly turns: { readonly isStable: boolean; readonly version: number };
@@ -81,7 +83,7 @@ export class WalLink implements MemberLog {
     const { config, turns, epochs, isClosed } = this.#log;
     const mayUseWal = mustSync(config) && turns.isStable && !isClosed && !this.hasFailed;
     const isSmall = write.sizeBytes <= this.#host.limits.entryBytesMax;
-    if (mayUseWal && isSmall && this.#continuesAnchor(write) && this.#add(write)) {
+    if (mayUseWal && (isSmall || this.#isFsyncDearer(write)) && this.#continuesAnchor(write) && this.#add(write)) {
       this.isCovering = true;
       return;
     }
@@ -90,6 +92,13 @@ export class WalLink implements MemberLog {
     const { segment, endOffset } = write;
     this.#anchor = { segment, endOffset, epochsVersion: epochs.version, turnsVersion: turns.version };
     if (isSmall && this.#member?.isListed !== true) this.#member = this.#host.join(this.#log.folder, this);
+  }
+
+  /** Producers send larger batches while they wait for a queue of fsyncs, which would keep that queue long. */
+  #isFsyncDearer({ sizeBytes }: SegmentWrite): boolean {
+    const { entryBytesMax, crowdedSyncsMin } = this.#host.limits;
+    const isCrowded = this.#log.awaitedSyncs >= crowdedSyncsMin;
+    return isCrowded && sizeBytes <= 2 * entryBytesMax && this.#member?.ring.hasShortQueue === true;
   }
 
   #continuesAnchor({ segment }: SegmentWrite): boolean {
