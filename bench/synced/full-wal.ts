@@ -6,7 +6,7 @@ import type { SlowVolume } from "../slow-disk/slow-volume.ts";
 /** A broker starts to reuse the ring's space at 85 %. */
 const FULL_SHARE = 0.8;
 
-/** True once the first pass over the ring, which is prewritten with zeros, has reached {@link FULL_SHARE}. */
+/** True once the first pass over the ring, which reads as zeros at first, has reached {@link FULL_SHARE}. */
 export function isWalFull(volume: SlowVolume): boolean {
   const file = walFileOf(volume);
   if (file === undefined) return false;

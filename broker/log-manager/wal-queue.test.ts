@@ -4,7 +4,7 @@ import { delayedDisk } from "../storage/testing/delayed-disk.ts";
 import { batchOf } from "../storage/testing/log-fixture.ts";
 import { BLOCK_BYTES } from "../storage/wal/commit-format.ts";
 import type { WalLimits } from "../storage/wal/wal-limits.ts";
-import { SMALL_WAL, WalDirectory } from "./testing/wal-directory.ts";
+import { nameOf, SMALL_WAL, SYNCED, WalDirectory } from "./testing/wal-directory.ts";
 
 /* Writes that arrive faster than the write-ahead log can commit them. */
 
@@ -207,4 +207,57 @@ test("a large write uses the ring while many logs wait for an fsync, unless the 
   await scene.write(3, 4);
   await scene.write(4, 1, "large".padEnd(3000, "."));
   expect(scene.unacknowledged).toEqual([1, 1, 0, 4, 0]);
+});
+
+/** The blocks of the ring that these steps have written. */
+function blocksIn(steps: string[]): number[] {
+  const writes = steps.filter((step) => step.startsWith("write write-ahead-log."));
+  return [...new Set(writes.map((step) => Math.floor(Number(step.split(" ")[2]) / BLOCK_BYTES)))];
+}
+
+test("a new ring has its full size, although only its start and its last block are written", async () => {
+  const directory = await new WalDirectory().start({ limits: LIMITS });
+  const steps = directory.recordSteps();
+  await directory.append(0, "creates the ring");
+  const [name] = await directory.walFiles();
+  expect(blocksIn(steps)).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 31]);
+  directory.crash({ losesPageCache: true });
+  expect(directory.disk.contentOf(name!)).toHaveLength(LIMITS.ringBytesMax);
+});
+
+test("the first commits fill the rest of the ring with zeros, and later commits write only themselves", async () => {
+  const scene = await Scene.of({ ringBytesMax: 256 * 1024 });
+  const blocksOfCommit = async (): Promise<number> => {
+    const steps = scene.recordSteps();
+    await scene.write(0, 1, "small");
+    return blocksIn(steps).length;
+  };
+  expect(await blocksOfCommit()).toBe(1 + LIMITS.prewriteBytes / BLOCK_BYTES);
+  await scene.write(0, 6, "small");
+  expect(await blocksOfCommit()).toBe(1);
+  await scene.expectSurvival();
+});
+
+/** Partition 2 has a write that waits for the checkpoint, while partition 0 waits for an fsync. */
+async function withJoiningLog(): Promise<Scene> {
+  const scene = await Scene.of({ crowdedSyncsMin: 1 });
+  scene.logs[2] = (await scene.store.open(nameOf(2), SYNCED)).log;
+  scene.hold(/^orders-0\/|^checkpoints/);
+  await scene.write(0, 1, "large".padEnd(3000, "."));
+  await scene.write(2, 2, "small");
+  expect(scene.unacknowledged).toEqual([1, 0, 1]);
+  return scene;
+}
+
+test("while fsyncs are crowded, the writes of a joining log wait for the ring", async () => {
+  const scene = await withJoiningLog();
+  await scene.releaseAll();
+  expect(scene.logs[2]!.syncedEnd).toBe(1);
+  await scene.expectSurvival();
+});
+
+test("a checkpoint that hangs does not stop a joining log", async () => {
+  const scene = await withJoiningLog();
+  await scene.clock.advance(LIMITS.stallMsMax);
+  expect(scene.unacknowledged).toEqual([1, 0, 0]);
 });

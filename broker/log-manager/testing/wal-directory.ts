@@ -16,6 +16,7 @@ import { LogFolders } from "../log-folders.ts";
 export const SMALL_WAL: WalLimits = {
   ...WAL_LIMITS,
   ringBytesMax: 64 * 1024,
+  prewriteBytes: 32 * 1024,
   commitBytesMax: 8 * 1024,
   entryBytesMax: 2 * 1024,
   congestedCommitsMin: 2,

@@ -10,7 +10,9 @@ export interface MemberLog {
   readonly hasFailed: boolean;
   /** The records below this offset are durable, although their segment may not be synced. */
   onCommitted(endOffset: Offset): void;
-  /** The ring has stopped or stalled: it takes no entries, and may never write the staged ones. */
+  /** The checkpoint lists the member, so it may write. */
+  onJoined(): void;
+  /** The ring has stopped or stalled, or the join is slow. What waits for the ring may never be written to it. */
   onRingUnavailable(): void;
   /** Syncs the segments. False if the log fails, closes or is truncated first. */
   syncTo(end: Offset): Promise<boolean>;

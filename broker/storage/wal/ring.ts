@@ -7,9 +7,6 @@ import { CommitQueue, type RingPlace, type RingWriter, type SealedCommit } from 
 import type { WalLimits } from "./wal-limits.ts";
 import type { WalFile, WalListing } from "./wal-listing.ts";
 
-/** Written and synced at a time while a ring is created, so that no commit waits long behind it. */
-const PREWRITE_BYTES = 4 * 1024 * 1024;
-
 /** The ring relieves the queue of fsyncs, so it must not wait in it. */
 const URGENT = { isUrgent: true };
 
@@ -25,21 +22,18 @@ export interface RingHost {
   onFailure(error: unknown): void;
 }
 
-/** Writes every block once: the first write to a block that is only reserved costs a commit of the file system. */
-export async function createRingFile(
-  disk: Disk,
-  { id, sizeBytes }: WalFile,
-  isCancelled: () => boolean,
-): Promise<DiskFile> {
+/**
+ * Gives the file its size, which recovery verifies, and writes only its start. Writing all of it would take seconds on
+ * a volume that is busy already.
+ */
+export async function createRingFile(disk: Disk, { id, sizeBytes }: WalFile, limits: WalLimits): Promise<DiskFile> {
   const file = await disk.open(walFileName(id), { create: true });
   assert(file !== null, "open with create never returns null");
   try {
-    await file.write(new CommitBuilder(id, BLOCK_BYTES).finish({ sequence: 0, checkpointGeneration: 0 }), 0);
-    const zeros = new Uint8Array(Math.min(PREWRITE_BYTES, sizeBytes));
-    for (let position = BLOCK_BYTES; position < sizeBytes && !isCancelled(); position += zeros.length) {
-      await file.write([zeros.subarray(0, sizeBytes - position)], position);
-      await file.sync(URGENT);
-    }
+    const first = new CommitBuilder(id, BLOCK_BYTES).finish({ sequence: 0, checkpointGeneration: 0 });
+    await file.write([...first, new Uint8Array(Math.min(limits.prewriteBytes, sizeBytes) - BLOCK_BYTES)], 0);
+    if (limits.prewriteBytes < sizeBytes) await file.write([new Uint8Array(BLOCK_BYTES)], sizeBytes - BLOCK_BYTES);
+    await file.sync(URGENT);
     await disk.syncFolder("");
     return file;
   } catch (error) {
@@ -63,6 +57,8 @@ export class Ring {
   /** The durable checkpoint says that the commits before this place are no longer needed. They may still be queued. */
   #tailBytes = 0;
   #syncedBytes = 0;
+  /** The position in the file below which every block was written. */
+  #prewrittenBytes: number;
   /** Null while no commit is in flight or about to start. Never rejects. */
   #running: Promise<void> | null = null;
   #isStopped = false;
@@ -76,6 +72,7 @@ export class Ring {
     this.#host = host;
     this.listed = listed;
     this.#file = file;
+    this.#prewrittenBytes = host.limits.prewriteBytes;
     this.#capacityBytes = listed.sizeBytes - BLOCK_BYTES;
     this.#queue = new CommitQueue({ fileId: listed.id, capacityBytes: this.#capacityBytes, limits: host.limits });
   }
@@ -204,6 +201,16 @@ export class Ring {
     timer.cancel();
   }
 
+  /**
+   * The first write to a block costs a commit of the file system, which would limit the ring in a burst. So each of the
+   * first commits fills the next part of the hole with zeros.
+   */
+  async #prewrite(): Promise<void> {
+    const position = this.#prewrittenBytes;
+    this.#prewrittenBytes = Math.min(position + this.#host.limits.prewriteBytes, this.listed.sizeBytes);
+    await this.#file.write([new Uint8Array(this.#prewrittenBytes - position)], position);
+  }
+
   async #commit(commit: SealedCommit): Promise<void> {
     const { clock, listing } = this.#host;
     const { sequence, batch, sizeBytes, skippedBytes } = commit;
@@ -213,6 +220,8 @@ export class Ring {
     const chunks = batch.builder.finish({ sequence, checkpointGeneration: listing.checkpointGeneration });
     const position = BLOCK_BYTES + (commit.bytes % this.#capacityBytes);
     const startMs = clock.monotonic();
+    if (this.#prewrittenBytes < this.listed.sizeBytes) await this.#prewrite();
+    assert(position + sizeBytes <= this.#prewrittenBytes, "zeros are written only ahead of the commits");
     // Deleted records would otherwise stay at the end of the ring.
     if (skippedBytes > 0) await this.#file.write([new Uint8Array(skippedBytes)], this.listed.sizeBytes - skippedBytes);
     if (this.#file.writeNow?.(chunks, position) !== true) await this.#file.write(chunks, position);

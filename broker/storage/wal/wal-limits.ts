@@ -1,4 +1,5 @@
 const RING_BYTES_MAX = 128 * 1024 * 1024;
+const PREWRITE_BYTES = 4 * 1024 * 1024;
 const COMMIT_BYTES_MAX = 1024 * 1024;
 const ENTRY_BYTES_MAX = 64 * 1024;
 const CONGESTED_COMMITS_MIN = 16;
@@ -15,13 +16,15 @@ const LAP_MS_MAX = 600_000;
 export interface WalLimits {
   /** A multiple of the block size. It also bounds the time of a replay. */
   readonly ringBytesMax: number;
+  /** A new ring is filled with zeros in steps of this size. Whole blocks, and at least `commitBytesMax`. */
+  readonly prewriteBytes: number;
   /** A multiple of the block size, and at most an eighth of the ring. Each queued commit takes this much memory. */
   readonly commitBytesMax: number;
   /** While so many commits are queued, a leader appends to a log only after the log's queued entries are durable. */
   readonly congestedCommitsMin: number;
   /** Beyond this, a write is synced in its segment. Only followers of many leaders get here, or thousands of logs. */
   readonly queuedCommitsMax: number;
-  /** Commits wait this long for any progress in reclaiming a full ring. Their logs then sync their segments. */
+  /** Writes wait this long for progress in reclaiming a full ring, or for a join. Their segments are then synced. */
   readonly stallMsMax: number;
   /** A larger write is synced in its segment: writing it twice would cost more than its own fsync. */
   readonly entryBytesMax: number;
@@ -38,6 +41,7 @@ export interface WalLimits {
 
 export const WAL_LIMITS: WalLimits = {
   ringBytesMax: RING_BYTES_MAX,
+  prewriteBytes: PREWRITE_BYTES,
   commitBytesMax: COMMIT_BYTES_MAX,
   congestedCommitsMin: CONGESTED_COMMITS_MIN,
   queuedCommitsMax: QUEUED_COMMITS_MAX,

@@ -58,7 +58,7 @@ export class WalLink implements MemberLog {
   readonly #host: LinkHost;
   #member: RingMember | null = null;
   #anchor: Anchor | null = null;
-  /** Copies of the writes that followed the anchor while its fsync ran. A busy log would otherwise never catch up. */
+  /** Copies of the writes that wait for the anchor's fsync or the join. A busy log would otherwise never catch up. */
   #held: SegmentWrite[] = [];
   #heldBytes = 0;
   #progress: PromiseWithResolvers<void> | null = null;
@@ -111,7 +111,10 @@ export class WalLink implements MemberLog {
 
   #add(write: SegmentWrite): boolean {
     const member = this.#member;
-    if (member?.state !== "writing" || !member.ring.takesEntries) return false;
+    if (member === null || member.state === "ending" || !member.ring.takesEntries) return false;
+    // The checkpoint that lists the member would otherwise wait behind all logs' fsyncs, with each of its own.
+    if (member.state === "joining")
+      return this.#log.awaitedSyncs >= this.#host.limits.crowdedSyncsMin && this.#hold(write);
     return this.#log.ends.syncedEnd >= this.#anchor!.endOffset ? member.stage(write) : this.#hold(write);
   }
 
@@ -132,9 +135,17 @@ export class WalLink implements MemberLog {
 
   /** The log's synced end has risen. */
   onSynced(): void {
-    const { syncedEnd } = this.#log.ends;
     this.#wake();
-    if (this.#held.length === 0 || syncedEnd < this.#anchor!.endOffset) return;
+    this.#stageHeld();
+  }
+
+  onJoined(): void {
+    this.#stageHeld();
+  }
+
+  #stageHeld(): void {
+    const { syncedEnd } = this.#log.ends;
+    if (this.#held.length === 0 || syncedEnd < this.#anchor!.endOffset || this.#member!.state === "joining") return;
     const isStaged = this.#takeHeld().every((write) => write.endOffset <= syncedEnd || this.#member!.stage(write));
     if (!isStaged) this.bypass();
   }

@@ -149,11 +149,20 @@ export class WriteAheadLog implements LinkHost {
     const member = new RingMember(ring, { id: this.#nextMemberId++, folder, topicId, partition }, log);
     ring.listed.members.set(member.id, member.listed);
     this.#members.add(member);
-    this.#host.listing.save().then(
-      () => member.state === "joining" && (member.state = "writing"),
-      (error: unknown) => this.#onFailure(error),
-    );
+    this.#list(member).catch((error: unknown) => this.#onFailure(error));
     return member;
+  }
+
+  async #list(member: RingMember): Promise<void> {
+    const { clock, listing } = this.#host;
+    // The log may hold writes meanwhile, and a slow checkpoint must not stop it.
+    const timer = every(clock, this.limits.stallMsMax, () => {
+      if (member.state === "joining") member.log.onRingUnavailable();
+    });
+    await listing.save().finally(() => timer.cancel());
+    if (member.state !== "joining") return;
+    member.state = "writing";
+    member.log.onJoined();
   }
 
   end(member: RingMember): void {
@@ -210,8 +219,7 @@ export class WriteAheadLog implements LinkHost {
     }
     const id = this.#host.newFileId();
     const listed: WalFile = { id, sizeBytes, firstSequence: 1, lastSequence: 0, members: new Map() };
-    const isCancelled = (): boolean => this.#state !== "creating";
-    const file = await createRingFile(disk, listed, isCancelled).catch(async (error: unknown) => {
+    const file = await createRingFile(disk, listed, this.limits).catch(async (error: unknown) => {
       await removeWalFile(disk, id);
       throw error;
     });
@@ -228,7 +236,7 @@ export class WriteAheadLog implements LinkHost {
     listing.files.add(listed);
     this.recovery.inUse = listed;
     this.#ring = ring;
-    if (isCancelled()) ring.stop();
+    if (this.#state !== "creating") ring.stop();
     else {
       this.#enter("active");
       logger.info("created a write-ahead log for the synced partitions", { sizeBytes });

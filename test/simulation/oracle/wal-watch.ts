@@ -15,7 +15,7 @@ export class WalWatch {
   readonly #facts: Facts;
   readonly #broker: number;
   readonly #volume: Volume;
-  /** Where the last write to each file started, and the file's size after it. */
+  /** Where the last commit to each file started, and the file's size after the last write. */
   readonly #lastWrites = new WeakMap<FileNode, { position: number; fileBytes: number; sequence: number }>();
   readonly #awaitingReplay = new Set<PartitionFacts>();
 
@@ -29,9 +29,11 @@ export class WalWatch {
     const { counters } = this.#facts;
     const last = this.#lastWrites.get(file);
     const sequence = commitsOf(file, file.content.subarray(position, position + length))[0]?.sequence ?? 0;
-    this.#lastWrites.set(file, { position, fileBytes: file.sizeBytes, sequence });
+    // Zeros are written ahead of the commits.
+    const start = sequence === 0 ? (last?.position ?? 0) : position;
+    this.#lastWrites.set(file, { position: start, fileBytes: file.sizeBytes, sequence });
     if (last === undefined || sequence === 0) return;
-    // Only a ring is prewritten.
+    // Only a ring has its size before its first commit.
     if (position < last.fileBytes) counters.walCommits++;
     else if (sequence === 1) counters.walEvacuations++;
     if (sequence > 1 && position < last.position) counters.walWraps++;

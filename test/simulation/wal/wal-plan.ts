@@ -20,6 +20,7 @@ export function walPlanOf(random: SeededRandom): WalPlan {
   return {
     limits: {
       ringBytesMax,
+      prewriteBytes: queue.pick([8 * KIB, ringBytesMax]),
       commitBytesMax: Math.min(random.pick([4, 8]) * KIB, ringBytesMax / 8),
       congestedCommitsMin: queue.pick([1, 2]),
       queuedCommitsMax: queue.pick([2, 16]),
