@@ -51,6 +51,11 @@ class Scene extends WalDirectory {
     }
   }
 
+  /** Like a leader. */
+  async writeUntilThrottled(partition: number): Promise<void> {
+    while (!this.logs[partition]!.isThrottled) await this.write(partition, 1);
+  }
+
   get unacknowledged(): number[] {
     return this.logs.map((log) => log.logEnd - log.ackableEnd);
   }
@@ -91,6 +96,39 @@ test("a long queue throttles the logs that have entries in it, until it is short
   expect(throttled()).toEqual([true, false]);
   await scene.releaseOne();
   expect(throttled()).toEqual([false, false]);
+});
+
+test("a commit that hangs delays the logs once, and they return to the ring after it", async () => {
+  const scene = await Scene.of();
+  const log = scene.logs[0]!;
+  const atThrottleEnd: boolean[] = [];
+  log.listen({ onThrottleEnd: () => void atThrottleEnd.push(log.isThrottled) });
+  scene.hold(RING);
+  for (const partition of [0, 1]) await scene.writeUntilThrottled(partition);
+  await scene.clock.advance(2000);
+  expect(scene.unacknowledged).toEqual([4, 1]);
+  await scene.clock.advance(2000);
+  expect([scene.unacknowledged, atThrottleEnd]).toEqual([[0, 0], [false]]);
+  await scene.write(0, 20);
+  expect([scene.unacknowledged, log.isThrottled]).toEqual([[0, 0], false]);
+  await scene.releaseAll();
+  await scene.clock.advance(1);
+  await scene.write(0, 2);
+  expect([scene.unacknowledged, log.syncedEnd < log.logEnd]).toEqual([[0, 0], true]);
+  await scene.expectSurvival();
+});
+
+test("a pass that ends while a commit hangs does not send the logs back to the ring", async () => {
+  const scene = await Scene.of();
+  scene.hold(/^checkpoints/);
+  while (scene.store.wal.usage!.fill < 0.75) await scene.write(0, 1);
+  scene.hold(RING);
+  await scene.writeUntilThrottled(0);
+  await scene.clock.advance(4000);
+  await scene.releaseOne();
+  await scene.until(() => scene.store.wal.usage!.fill < 0.5);
+  await scene.write(0, 4);
+  expect(scene.unacknowledged).toEqual([0, 0]);
 });
 
 test("the queue is bounded: a write beyond it is synced in its segment", async () => {

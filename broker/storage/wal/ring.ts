@@ -64,6 +64,10 @@ export class Ring {
   #isStopped = false;
   /** The ring is full, and its reclaiming has made no progress for `stallMsMax`. Ends when space is reused. */
   #isStalled = false;
+  /** Null while no commit is in flight. */
+  #commitStartMs: number | null = null;
+  /** The commit in flight has passed its deadline. Ends with that commit. */
+  #isHung = false;
   #nextCommit: PromiseWithResolvers<void> | null = null;
   /** Ends the wait of a commit for room. */
   #onProgress: (() => void) | null = null;
@@ -104,7 +108,7 @@ export class Ring {
   }
 
   get takesEntries(): boolean {
-    return !this.#isStopped && !this.#isStalled;
+    return !this.#isStopped && !this.#isStalled && !this.#isHung;
   }
 
   /** Entries arrive faster than the disk takes them. */
@@ -123,6 +127,13 @@ export class Ring {
     const { sequence } = this.head;
     this.#running ??= this.#run();
     return sequence;
+  }
+
+  /** Called regularly, so that a commit needs no timer. A hung commit must not stop logs whose segments are healthy. */
+  checkDeadline(nowMs: number): void {
+    if (this.#isHung || nowMs - (this.#commitStartMs ?? nowMs) < this.#host.limits.commitWaitMsMax) return;
+    this.#isHung = true;
+    this.#host.onStalled();
   }
 
   /** Reclaiming has synced another log. */
@@ -220,12 +231,15 @@ export class Ring {
     const chunks = batch.builder.finish({ sequence, checkpointGeneration: listing.checkpointGeneration });
     const position = BLOCK_BYTES + (commit.bytes % this.#capacityBytes);
     const startMs = clock.monotonic();
+    this.#commitStartMs = startMs;
     if (this.#prewrittenBytes < this.listed.sizeBytes) await this.#prewrite();
     assert(position + sizeBytes <= this.#prewrittenBytes, "zeros are written only ahead of the commits");
     // Deleted records would otherwise stay at the end of the ring.
     if (skippedBytes > 0) await this.#file.write([new Uint8Array(skippedBytes)], this.listed.sizeBytes - skippedBytes);
     if (this.#file.writeNow?.(chunks, position) !== true) await this.#file.write(chunks, position);
     await this.#file.sync(URGENT);
+    this.#commitStartMs = null;
+    this.#isHung = false;
     this.listed.lastSequence = sequence;
     this.#syncedBytes = commit.bytes + sizeBytes;
     const { writers, endOffsets } = batch;

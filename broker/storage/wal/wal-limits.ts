@@ -6,6 +6,8 @@ const CONGESTED_COMMITS_MIN = 16;
 /** Leaves room for the replication windows of two leaders. */
 const QUEUED_COMMITS_MAX = 80;
 const STALL_MS_MAX = 500;
+/** Long enough that a slow volume does not send its logs back to their own fsyncs. */
+const COMMIT_WAIT_MS_MAX = 3000;
 const CROWDED_SYNCS_MIN = 16;
 const HELD_BYTES_MAX = 16 * 1024 * 1024;
 const BUSY_LOGS_MIN = 4;
@@ -26,6 +28,8 @@ export interface WalLimits {
   readonly queuedCommitsMax: number;
   /** Writes wait this long for progress in reclaiming a full ring, or for a join. Their segments are then synced. */
   readonly stallMsMax: number;
+  /** Logs sync their segments if a commit's write and fsync take this long. */
+  readonly commitWaitMsMax: number;
   /** A larger write is synced in its segment: writing it twice would cost more than its own fsync. */
   readonly entryBytesMax: number;
   /** While so many logs wait for an fsync, IOPS are the scarcer resource, and entries may be twice as large. */
@@ -46,6 +50,7 @@ export const WAL_LIMITS: WalLimits = {
   congestedCommitsMin: CONGESTED_COMMITS_MIN,
   queuedCommitsMax: QUEUED_COMMITS_MAX,
   stallMsMax: STALL_MS_MAX,
+  commitWaitMsMax: COMMIT_WAIT_MS_MAX,
   entryBytesMax: ENTRY_BYTES_MAX,
   crowdedSyncsMin: CROWDED_SYNCS_MIN,
   heldBytesMax: HELD_BYTES_MAX,

@@ -244,12 +244,13 @@ export class WriteAheadLog implements LinkHost {
     return ring;
   }
 
-  /** Stops the ring once it is disabled, takes space that is short, or is hardly used. */
+  /** Stops the ring once it is disabled, takes space that is short, or is hardly used. Also notices a hung commit. */
   #watch(ring: Ring): Timer {
     const { clock } = this.#host;
     let lap = { startMs: clock.monotonic(), startBytes: 0 };
     return every(clock, CHECK_MS, () => {
       const [nowMs, bytes] = [clock.monotonic(), ring.syncedBytes];
+      ring.checkDeadline(nowMs);
       if (bytes - lap.startBytes >= ring.listed.sizeBytes) lap = { startMs: nowMs, startBytes: bytes };
       if (!this.#isAllowed || nowMs - lap.startMs >= this.limits.lapMsMax) this.#stopRing();
     });

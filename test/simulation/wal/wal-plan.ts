@@ -26,6 +26,7 @@ export function walPlanOf(random: SeededRandom): WalPlan {
       queuedCommitsMax: queue.pick([2, 16]),
       stallMsMax: queue.pick([5, 500]),
       crowdedSyncsMin: queue.pick([1, 16]),
+      commitWaitMsMax: queue.pick([5, 3000]),
       entryBytesMax: random.pick([KIB / 2, 3 * KIB, 3 * KIB]),
       heldBytesMax: random.pick([KIB, 64 * KIB]),
       busyLogsMin: 0,
