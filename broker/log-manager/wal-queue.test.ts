@@ -32,6 +32,10 @@ class Scene extends WalDirectory {
     this.#held = files;
   }
 
+  get heldSyncCount(): number {
+    return this.#waiting.length;
+  }
+
   async releaseOne(): Promise<void> {
     this.#waiting.shift()!();
     await this.clock.advance(0);
@@ -175,7 +179,7 @@ async function fill(scene: Scene, files: RegExp): Promise<void> {
   while (scene.unacknowledged[1] === 0) await scene.write(1, 1);
 }
 
-test("commits wait in a full ring for as long as its reclaiming makes progress", async () => {
+test("commits wait in a full ring while its reclaiming makes progress", async () => {
   const scene = await Scene.of({}, 8);
   await fill(scene, /^orders-[^1]\/.*\.log$/);
   await scene.write(1, 4);
@@ -185,6 +189,31 @@ test("commits wait in a full ring for as long as its reclaiming makes progress",
     await scene.releaseOne();
   }
   expect([scene.unacknowledged[1], scene.logs[1]!.syncedEnd]).toEqual([5, syncedEnd]);
+  await scene.releaseAll();
+  await scene.expectSurvival();
+});
+
+test("the wait in a full ring ends although its reclaiming makes progress", async () => {
+  const scene = await Scene.of({ commitWaitMsMax: 4 * (LIMITS.stallMsMax - 1) }, 8);
+  await fill(scene, /^orders-[^1]\/.*\.log$/);
+  for (let count = 0; count < 4; count++) {
+    expect(scene.unacknowledged[1]).toBe(1);
+    await scene.releaseOne();
+    await scene.clock.advance(LIMITS.stallMsMax - 1);
+  }
+  expect(scene.unacknowledged[1]).toBe(0);
+  await scene.releaseAll();
+  await scene.expectSurvival();
+});
+
+test("reclaiming syncs more segments at once while a commit waits for room", async () => {
+  const scene = await Scene.of({ ringBytesMax: 512 * 1024 }, 12);
+  const files = /^orders-(?!1\/).*\.log$/;
+  scene.hold(files);
+  while (scene.store.wal.usage!.fill < 0.9) await scene.write(1, 1);
+  expect(scene.heldSyncCount).toBe(4);
+  await fill(scene, files);
+  expect(scene.heldSyncCount).toBe(8);
   await scene.releaseAll();
   await scene.expectSurvival();
 });

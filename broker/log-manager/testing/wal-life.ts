@@ -82,7 +82,11 @@ class WalLife {
     this.#below = below;
     this.#pauseMsMax = [20, 60, 150][below(3)]!;
     this.#hasBursts = below(2) === 0;
-    const queue = { queuedCommitsMax: [2, 6, 30][below(3)]!, stallMsMax: [5, 100][below(2)]! };
+    const queue = {
+      queuedCommitsMax: [2, 6, 30][below(3)]!,
+      stallMsMax: [5, 100][below(2)]!,
+      commitWaitMsMax: [10, 3000][below(2)]!,
+    };
     this.#limits = this.#hasBursts ? { ...BURST_LIMITS, ...queue } : LIMITS;
     const segmentBytes = [1500, 5000, 50_000][below(3)]! * (this.#hasBursts ? 8 : 1);
     this.#partitions = Array.from({ length: PARTITIONS }, (_, at) => new PartitionLife(at, segmentBytes));

@@ -8,6 +8,8 @@ export const PASS_START_FILL = 0.5;
 const PASS_END_FILL = 0.85;
 /** More would take the threads that commits need. */
 const SYNCS_AT_ONCE = 4;
+/** While a commit waits for room, the pass may take all threads for fsyncs (docs/adr/0070). */
+const EXTRA_SYNCS_WHILE_FULL = 4;
 const POLL_MS = 10;
 
 /**
@@ -27,7 +29,9 @@ export async function syncMembers(clock: Clock, ring: Ring, members: readonly Ri
       ring.noteProgress();
     }
   };
-  await Promise.all(Array.from({ length: SYNCS_AT_ONCE }, work));
+  const pass = Promise.all(Array.from({ length: SYNCS_AT_ONCE }, work));
+  await Promise.race([pass, ring.whenFull()]);
+  await Promise.all([pass, ...Array.from({ length: EXTRA_SYNCS_WHILE_FULL }, work)]);
   // An fsync may have succeeded beside the one that has reported the error.
   return members.filter((member) => member.isListed && member.log.hasFailed);
 }

@@ -1,5 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
+import { DONE } from "#base/empty.ts";
 import type { WaitMeter } from "#base/wait-meter.ts";
 import type { Disk, DiskFile } from "#ports/disk.ts";
 import { BLOCK_BYTES, CommitBuilder, type SegmentWrite, walFileName } from "./commit-format.ts";
@@ -62,7 +63,7 @@ export class Ring {
   /** Null while no commit is in flight or about to start. Never rejects. */
   #running: Promise<void> | null = null;
   #isStopped = false;
-  /** The ring is full, and its reclaiming has made no progress for `stallMsMax`. Ends when space is reused. */
+  /** The ring is full, and its reclaiming is stuck or too slow. Ends when space is reused. */
   #isStalled = false;
   /** Null while no commit is in flight. */
   #commitStartMs: number | null = null;
@@ -71,6 +72,7 @@ export class Ring {
   #nextCommit: PromiseWithResolvers<void> | null = null;
   /** Ends the wait of a commit for room. */
   #onProgress: (() => void) | null = null;
+  #onFull: (() => void) | null = null;
 
   constructor(host: RingHost, { listed, file }: { listed: WalFile; file: DiskFile }) {
     this.#host = host;
@@ -163,6 +165,12 @@ export class Ring {
     return this.#nextCommit.promise;
   }
 
+  /** Resolves when a commit waits for room. Only the latest caller is told. */
+  whenFull(): Promise<void> {
+    if (this.#queue.sealedCount > 0 && !this.#hasRoomFor(this.#queue.oldest())) return DONE;
+    return new Promise((resolve) => (this.#onFull = resolve));
+  }
+
   #wake(): void {
     this.#nextCommit?.resolve();
     this.#nextCommit = null;
@@ -183,7 +191,7 @@ export class Ring {
         if (this.#isStopped) break;
         const commit = this.#queue.oldest();
         if (this.#hasRoomFor(commit)) await diskWaits.measure(clock, this.#commit(commit));
-        else await this.#awaitProgress();
+        else await this.#awaitRoomFor(commit);
       } while (!this.#isStopped && !this.#queue.isEmpty);
     } catch (error) {
       this.stop();
@@ -196,14 +204,23 @@ export class Ring {
     return bytes + sizeBytes - this.#tailBytes <= this.#capacityBytes;
   }
 
-  /** One segment whose fsync hangs blocks the reclaiming, and must not stop the other logs. */
-  async #awaitProgress(): Promise<void> {
-    const { clock, diskWaits, limits } = this.#host;
+  /** Neither a segment whose fsync hangs nor the fsyncs of thousands of members may stop the logs for long. */
+  async #awaitRoomFor(commit: SealedCommit): Promise<void> {
+    const { clock, limits } = this.#host;
+    const deadlineMs = clock.monotonic() + limits.commitWaitMsMax;
+    this.#onFull?.();
+    while (!this.#isStopped && !this.#hasRoomFor(commit)) {
+      await this.#awaitProgress(Math.min(limits.stallMsMax, Math.max(0, deadlineMs - clock.monotonic())));
+    }
+  }
+
+  async #awaitProgress(waitMsMax: number): Promise<void> {
+    const { clock, diskWaits } = this.#host;
     const progress = new Promise<void>((resolve) => (this.#onProgress = resolve));
     this.#wake();
     // No acknowledgement waits for a stalled ring.
     if (this.#isStalled) return await progress;
-    const timer = clock.after(limits.stallMsMax, () => {
+    const timer = clock.after(waitMsMax, () => {
       this.#isStalled = true;
       this.#onProgress?.();
       this.#host.onStalled();

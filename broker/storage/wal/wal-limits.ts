@@ -28,7 +28,7 @@ export interface WalLimits {
   readonly queuedCommitsMax: number;
   /** Writes wait this long for progress in reclaiming a full ring, or for a join. Their segments are then synced. */
   readonly stallMsMax: number;
-  /** Logs sync their segments if a commit's write and fsync take this long. */
+  /** Logs sync their segments if a commit waits this long for room, or for its write and fsync. */
   readonly commitWaitMsMax: number;
   /** A larger write is synced in its segment: writing it twice would cost more than its own fsync. */
   readonly entryBytesMax: number;
