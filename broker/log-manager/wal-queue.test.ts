@@ -1,8 +1,10 @@
-import { expect, test } from "@jest/globals";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { expect, jest, test } from "@jest/globals";
 import { leaderEpoch, offset } from "#base/ids.ts";
 import { delayedDisk } from "../storage/testing/delayed-disk.ts";
 import { batchOf } from "../storage/testing/log-fixture.ts";
-import { BLOCK_BYTES } from "../storage/wal/commit-format.ts";
+import { BLOCK_BYTES, CommitBuilder } from "../storage/wal/commit-format.ts";
 import type { WalLimits } from "../storage/wal/wal-limits.ts";
 import { nameOf, SMALL_WAL, SYNCED, WalDirectory } from "./testing/wal-directory.ts";
 
@@ -245,6 +247,28 @@ test("a ring that stops while a commit waits for room is deleted, and its logs s
   await scene.releaseAll();
   await scene.run(closed);
   expect(await scene.walFiles()).toEqual([]);
+});
+
+test.each([
+  ["with a queue", 0],
+  ["while idle", 5],
+])("a ring that stops %s frees its commits before its members have left", async (_, syncedCommits) => {
+  const scene = await Scene.of({ ringBytesMax: 512 * 1024 });
+  const add = jest.spyOn(CommitBuilder.prototype, "add");
+  scene.hold(RING);
+  await scene.write(0, 9);
+  const builders = add.mock.contexts.map((builder) => new WeakRef(builder as CommitBuilder));
+  add.mockRestore();
+  for (let count = 0; count < syncedCommits; count++) await scene.releaseOne();
+  scene.hold(SEGMENTS);
+  scene.isEnabled = false;
+  await scene.clock.advance(1000);
+  await scene.releaseOne();
+  setFlagsFromString("--expose-gc");
+  await new Promise(setImmediate);
+  (runInNewContext("gc") as () => void)();
+  expect(builders.filter((builder) => builder.deref() !== undefined).length).toBe(0);
+  expect(await scene.walFiles()).toHaveLength(1);
 });
 
 test("some logs return to the ring although the memory cannot hold the writes of all", async () => {

@@ -93,6 +93,13 @@ export class CommitQueue {
     this.#spares.push(batch);
   }
 
+  /** Frees the memory. The queue takes no more entries, and `head` stays. */
+  discard(): void {
+    this.#sealed.clear();
+    this.#spares.length = 0;
+    this.#open = this.#newBatch(0);
+  }
+
   #seal(): void {
     const batch = this.#open;
     const { sizeBytes } = batch.builder;
@@ -105,7 +112,7 @@ export class CommitQueue {
     this.#open = this.#spares.pop() ?? this.#newBatch();
   }
 
-  #newBatch(): Batch {
-    return { builder: new CommitBuilder(this.#fileId, this.#limits.commitBytesMax), writers: [], endOffsets: [] };
+  #newBatch(sizeBytesMax = this.#limits.commitBytesMax): Batch {
+    return { builder: new CommitBuilder(this.#fileId, sizeBytesMax), writers: [], endOffsets: [] };
   }
 }

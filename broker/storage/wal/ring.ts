@@ -155,6 +155,7 @@ export class Ring {
   /** Drops the staged entries. Their logs must sync their segments instead. */
   stop(): void {
     this.#isStopped = true;
+    this.#freeIfEnded();
     this.#onProgress?.();
     this.#wake();
   }
@@ -198,6 +199,12 @@ export class Ring {
       this.#host.onFailure(error);
     }
     this.#running = null;
+    this.#freeIfEnded();
+  }
+
+  /** A former member refers to its ring until its log writes again, which may be never. */
+  #freeIfEnded(): void {
+    if (this.#isStopped && this.#running === null) this.#queue.discard();
   }
 
   #hasRoomFor({ bytes, sizeBytes }: SealedCommit): boolean {
