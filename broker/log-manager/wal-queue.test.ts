@@ -316,16 +316,15 @@ test("a new ring has its full size, although only its start and its last block a
   expect(directory.disk.contentOf(name!)).toHaveLength(LIMITS.ringBytesMax);
 });
 
-test("the first commits fill the rest of the ring with zeros, and later commits write only themselves", async () => {
-  const scene = await Scene.of({ ringBytesMax: 256 * 1024 });
-  const blocksOfCommit = async (): Promise<number> => {
+test("only a commit that passes the written part of a new ring writes zeros, one step ahead", async () => {
+  const scene = await Scene.of({ ringBytesMax: 256 * 1024, prewriteBytes: 3 * BLOCK_BYTES });
+  const counts: number[] = [];
+  for (let commit = 0; commit < 8; commit++) {
     const steps = scene.recordSteps();
     await scene.write(0, 1, "small");
-    return blocksIn(steps).length;
-  };
-  expect(await blocksOfCommit()).toBe(1 + LIMITS.prewriteBytes / BLOCK_BYTES);
-  await scene.write(0, 6, "small");
-  expect(await blocksOfCommit()).toBe(1);
+    counts.push(blocksIn(steps).length);
+  }
+  expect(counts.sort((one, other) => one - other)).toEqual([1, 1, 1, 1, 1, 1, 4, 4]);
   await scene.expectSurvival();
 });
 

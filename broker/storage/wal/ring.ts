@@ -11,6 +11,14 @@ import type { WalFile, WalListing } from "./wal-listing.ts";
 /** The ring relieves the queue of fsyncs, so it must not wait in it. */
 const URGENT = { isUrgent: true };
 
+let sharedZeros = new Uint8Array(0);
+
+/** Shared by all rings, and never changed. */
+function zeros(sizeBytes: number): Uint8Array {
+  if (sharedZeros.length < sizeBytes) sharedZeros = new Uint8Array(sizeBytes);
+  return sharedZeros.subarray(0, sizeBytes);
+}
+
 export interface RingHost {
   readonly clock: Clock;
   readonly diskWaits: WaitMeter;
@@ -32,8 +40,8 @@ export async function createRingFile(disk: Disk, { id, sizeBytes }: WalFile, lim
   assert(file !== null, "open with create never returns null");
   try {
     const first = new CommitBuilder(id, BLOCK_BYTES).finish({ sequence: 0, checkpointGeneration: 0 });
-    await file.write([...first, new Uint8Array(Math.min(limits.prewriteBytes, sizeBytes) - BLOCK_BYTES)], 0);
-    if (limits.prewriteBytes < sizeBytes) await file.write([new Uint8Array(BLOCK_BYTES)], sizeBytes - BLOCK_BYTES);
+    await file.write([...first, zeros(Math.min(limits.prewriteBytes, sizeBytes) - BLOCK_BYTES)], 0);
+    if (limits.prewriteBytes < sizeBytes) await file.write([zeros(BLOCK_BYTES)], sizeBytes - BLOCK_BYTES);
     await file.sync(URGENT);
     await disk.syncFolder("");
     return file;
@@ -58,7 +66,7 @@ export class Ring {
   /** The durable checkpoint says that the commits before this place are no longer needed. They may still be queued. */
   #tailBytes = 0;
   #syncedBytes = 0;
-  /** The position in the file below which every block was written. */
+  /** The position in the file below which every block was written. No commit lies above it. */
   #prewrittenBytes: number;
   /** Null while no commit is in flight or about to start. Never rejects. */
   #running: Promise<void> | null = null;
@@ -237,13 +245,12 @@ export class Ring {
   }
 
   /**
-   * The first write to a block costs a commit of the file system, which would limit the ring in a burst. So each of the
-   * first commits fills the next part of the hole with zeros.
+   * The first write to a block costs a commit of the file system, which would limit the ring in a burst. So a commit
+   * that reaches into the hole also fills the next part of it with zeros.
    */
-  async #prewrite(): Promise<void> {
-    const position = this.#prewrittenBytes;
+  async #prewriteFrom(position: number): Promise<void> {
     this.#prewrittenBytes = Math.min(position + this.#host.limits.prewriteBytes, this.listed.sizeBytes);
-    await this.#file.write([new Uint8Array(this.#prewrittenBytes - position)], position);
+    if (position < this.#prewrittenBytes) await this.#file.write([zeros(this.#prewrittenBytes - position)], position);
   }
 
   async #commit(commit: SealedCommit): Promise<void> {
@@ -256,10 +263,9 @@ export class Ring {
     const position = BLOCK_BYTES + (commit.bytes % this.#capacityBytes);
     const startMs = clock.monotonic();
     this.#commitStartMs = startMs;
-    if (this.#prewrittenBytes < this.listed.sizeBytes) await this.#prewrite();
-    assert(position + sizeBytes <= this.#prewrittenBytes, "zeros are written only ahead of the commits");
+    if (position + sizeBytes > this.#prewrittenBytes) await this.#prewriteFrom(position + sizeBytes);
     // Deleted records would otherwise stay at the end of the ring.
-    if (skippedBytes > 0) await this.#file.write([new Uint8Array(skippedBytes)], this.listed.sizeBytes - skippedBytes);
+    if (skippedBytes > 0) await this.#file.write([zeros(skippedBytes)], this.listed.sizeBytes - skippedBytes);
     if (this.#file.writeNow?.(chunks, position) !== true) await this.#file.write(chunks, position);
     await this.#file.sync(URGENT);
     this.#commitStartMs = null;

@@ -1,5 +1,5 @@
 const RING_BYTES_MAX = 128 * 1024 * 1024;
-const PREWRITE_BYTES = 4 * 1024 * 1024;
+const PREWRITE_BYTES = 1024 * 1024;
 const COMMIT_BYTES_MAX = 1024 * 1024;
 const ENTRY_BYTES_MAX = 64 * 1024;
 const CONGESTED_COMMITS_MIN = 16;
@@ -18,7 +18,7 @@ const LAP_MS_MAX = 600_000;
 export interface WalLimits {
   /** A multiple of the block size. It also bounds the time of a replay. */
   readonly ringBytesMax: number;
-  /** A new ring is filled with zeros in steps of this size. Whole blocks, and at least `commitBytesMax`. */
+  /** Zeros are written ahead of the commits of a new ring in steps of this size. Whole blocks. */
   readonly prewriteBytes: number;
   /** A multiple of the block size, and at most an eighth of the ring. Each queued commit takes this much memory. */
   readonly commitBytesMax: number;
