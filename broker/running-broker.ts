@@ -57,6 +57,7 @@ import { SetAsideRecords } from "./set-aside/set-aside-records.ts";
 import { Scheduler } from "./tasks/scheduler.ts";
 import { Services } from "./tasks/services.ts";
 import { SegmentCleaner } from "./storage/compaction/segment-cleaner.ts";
+import { walLimitsFor } from "./storage/wal/wal-limits.ts";
 import { DataFolder } from "./storage/directory/data-folder.ts";
 import type { TieringService } from "./tiering/tiering-service.ts";
 import { replicaLagOf } from "./waits/replica-lag.ts";
@@ -176,7 +177,8 @@ export class RunningBroker {
     this.folder = folder;
     this.earlierRows = earlierRows;
     this.#config = new EffectiveConfig(setup.brokerId, image, setup.config);
-    this.#memory = new StateMemory(ports, setup.heapLimitBytes ?? Number.POSITIVE_INFINITY);
+    const { heapLimitBytes = Number.POSITIVE_INFINITY } = setup;
+    this.#memory = new StateMemory(ports, heapLimitBytes);
     this.#memory.addMetrics(metrics);
     this.setAside = this.#newSetAside();
     const logs = new LogFolders({ ...ports, setAside: this.setAside }, folder, {
@@ -184,6 +186,7 @@ export class RunningBroker {
       mayLeaveOut: earlierRows !== null,
       verifiesAllReads: this.#config.ofBroker().logVerifyAllReadsEnable,
       onFailure: (path, error) => this.replicas.onFolderFailure(path, error),
+      walLimits: walLimitsFor(heapLimitBytes),
     });
     this.#wal = logs.wal;
     const services = newRemote?.(this.#remoteHost());

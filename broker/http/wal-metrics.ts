@@ -18,7 +18,8 @@ export function addWalMetrics(
   );
   metrics.gauge(
     "tidemark_wal_queued_bytes",
-    "Commits of the write-ahead log that wait for the disk. From 16 MiB on, the broker slows its producers.",
+    "Commits of the write-ahead log that wait for the disk. " +
+      "The broker slows its producers at 16 commits, or fewer if it has little memory.",
     () => [{ labels: {}, value: wal.usage?.queuedBytes ?? 0 }],
   );
   const latencySeconds = metrics.histogram("tidemark_wal_commit_duration_seconds", {

@@ -415,7 +415,8 @@ const wal = [
   }),
   graph({
     title: "WAL queue",
-    description: "Commits that wait for the disk. From 16 MiB on, the broker slows its producers.",
+    description:
+      "Commits that wait for the disk. The broker slows its producers at 16 commits, or fewer if it has little memory.",
     unit: "bytes",
     lines: [{ query: `max by (pod) (tidemark_wal_queued_bytes${b})`, legend: "{{pod}}" }],
   }),

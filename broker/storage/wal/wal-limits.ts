@@ -13,6 +13,16 @@ const HELD_BYTES_MAX = 16 * 1024 * 1024;
 const BUSY_LOGS_MIN = 4;
 const BUSY_WRITES_MIN = 100;
 const LAP_MS_MAX = 600_000;
+/** The smallest broker has a heap limit of 88 MiB, and no memory to spare. This leaves it `MEMORY_BYTES_MIN`. */
+const RESERVED_HEAP_BYTES = 56 * 1024 * 1024;
+/** The heap is about half of the broker's memory limit, so this is an eighth of that limit. */
+const HEAP_SHARE = 1 / 4;
+const MEMORY_BYTES_MIN = 8 * 1024 * 1024;
+const HELD_SHARE = 1 / 4;
+const HELD_BYTES_MIN = 4 * 1024 * 1024;
+const CONGESTED_SHARE = 1 / 4;
+/** The commit in flight counts as queued, and alone must throttle no log. */
+const CONGESTED_COMMITS_FLOOR = 2;
 
 /** When a broker uses a write-ahead log, and how much it may use (docs/adr/0090). */
 export interface WalLimits {
@@ -58,3 +68,18 @@ export const WAL_LIMITS: WalLimits = {
   busyWritesMin: BUSY_WRITES_MIN,
   lapMsMax: LAP_MS_MAX,
 };
+
+/** Lowers the limits of the queue and the held writes, so that a burst cannot exhaust a small broker's memory. */
+export function walLimitsFor(heapLimitBytes: number): WalLimits {
+  const limits = WAL_LIMITS;
+  const memoryBytes = Math.max(MEMORY_BYTES_MIN, (heapLimitBytes - RESERVED_HEAP_BYTES) * HEAP_SHARE);
+  const heldBytesMax = Math.min(limits.heldBytesMax, Math.max(HELD_BYTES_MIN, Math.floor(memoryBytes * HELD_SHARE)));
+  const commitCount = Math.floor((memoryBytes - heldBytesMax) / limits.commitBytesMax);
+  const congestedCount = Math.max(CONGESTED_COMMITS_FLOOR, Math.floor(commitCount * CONGESTED_SHARE));
+  return {
+    ...limits,
+    heldBytesMax,
+    queuedCommitsMax: Math.min(limits.queuedCommitsMax, commitCount),
+    congestedCommitsMin: Math.min(limits.congestedCommitsMin, congestedCount),
+  };
+}
