@@ -27,14 +27,18 @@ const LIMITS = {
   busyLogsMin: 0,
 };
 
-/** Fails the run if the brokers use many of their fsyncs for anything but commits. */
+/** Fails the run if the brokers use many of their fsyncs for anything but commits, or make no progress. */
 function expectCommits(trial: Trial, when: string): void {
   const { brokers } = trial.cluster;
   const otherSyncs = (): number =>
     brokers.reduce((sum, { device }) => sum + device.syncCount, 0) - trial.facts.counters.walCommits;
   trial.runFor(SETTLE_MS);
   const before = otherSyncs();
+  const { counters } = trial.facts;
+  const { walCommits, ackedRecords } = counters;
   trial.runFor(WINDOW_MS);
+  trial.fail(0, counters.walCommits === walCommits ? `${when}, the write-ahead logs commit nothing` : null);
+  trial.fail(0, counters.ackedRecords === ackedRecords ? `${when}, no record is acknowledged` : null);
   const share = (otherSyncs() - before) / ((brokers.length * SYNCS_PER_SECOND * WINDOW_MS) / 1000);
   const problem = `${when}, ${Math.round(100 * share)} % of the volumes' fsyncs bypass the write-ahead log`;
   trial.fail(0, share > OTHER_SYNCS_SHARE_MAX ? problem : null);
