@@ -1,10 +1,14 @@
 import { isInternalTopic } from "#contract/internal-topics.ts";
 import type { PartitionBackup } from "../../../broker/backup/format/restore-point.ts";
+import { decodeManifest } from "../../../broker/remote/format/manifest-codec.ts";
+import { ObjectKeys, parseObjectName } from "../../../broker/remote/format/object-keys.ts";
 import { entryIn } from "../oracle/entry-in.ts";
 import { type ExpectedLog, nameOfLog, outcomesOf } from "../oracle/invariant-23-restored-records.ts";
 import type { SourceTransaction, SourceTransactions } from "../oracle/invariant-24-restored-transactions.ts";
+import type { MissedTombstones } from "../oracle/missed-tombstones.ts";
 import type { Oracle } from "../oracle/oracle.ts";
-import type { SourceLogs } from "../oracle/source-logs.ts";
+import type { SourceLog, SourceLogs } from "../oracle/source-logs.ts";
+import type { Bucket } from "../world/object-store.ts";
 import { WALL_START_MS } from "../world/process.ts";
 import type { StoredPoint } from "./bucket-history.ts";
 
@@ -42,7 +46,12 @@ const coveredMsOf = ({ oracle }: SourceHistory, { point, storedMs }: Pick<Stored
   point.timeMs - WALL_START_MS - oracle.facts.clocks.aheadMs(storedMs) - 1;
 
 /** The entries name only leader epochs and offsets. The records are those that the simulator saw the leaders commit. */
-export function expectationOf(source: SourceHistory, { point, storedMs }: StoredPoint): Expectation {
+export function expectationOf(
+  source: SourceHistory,
+  { backup, point, storedMs }: StoredPoint,
+  bucket: Bucket,
+): Expectation {
+  const keys = new ObjectKeys(backup.clusterId);
   const { facts } = source.oracle;
   const excused = source.oracle.transactions.excusedAt(storedMs);
   const logs = point.partitions.map((entry): ExpectedLog => {
@@ -51,7 +60,8 @@ export function expectationOf(source: SourceHistory, { point, storedMs }: Stored
     const committed = source.logs.of(known).terms.get(leaderEpoch)?.records ?? [];
     const records = committed.slice(logStart, endOffset).filter((record) => record !== undefined);
     const doubtfulKeys = new Set(records.filter((one) => excused.has(one.transaction ?? "")).map(({ key }) => key));
-    const kind = { isCompacted: known.isCompacted, isInternal: isInternalTopic(topic), doubtfulKeys };
+    const missedTombstones = missedByUploaders(source.logs.of(known), uploadsOf(entry, { keys, bucket }));
+    const kind = { isCompacted: known.isCompacted, isInternal: isInternalTopic(topic), doubtfulKeys, missedTombstones };
     return { topic, partition, logStart, endOffset, records, outcomes: outcomesOf(records), ...kind };
   });
   const isConsistent = point.outdated.length === 0;
@@ -63,6 +73,33 @@ export function expectationOf(source: SourceHistory, { point, storedMs }: Stored
     storedMs,
     isConsistent,
   };
+}
+
+/** The offsets of an entry that one leader has uploaded. */
+interface Upload {
+  readonly leaderEpoch: number;
+  readonly from: number;
+  readonly to: number;
+}
+
+function uploadsOf(entry: PartitionBackup, { keys, bucket }: { keys: ObjectKeys; bucket: Bucket }): Upload[] {
+  const object = entry.history && bucket.get(keys.manifest(entry, entry.history.manifest));
+  const segments = (object && decodeManifest(object.bytes))?.segments ?? [];
+  const history = segments.map(({ name, baseOffset: from, endOffset: to }) => {
+    return { leaderEpoch: parseObjectName(name)!.leaderEpoch, from, to };
+  });
+  return [...history, ...entry.tail];
+}
+
+/** A missed tombstone excuses only the upload of the leader that has missed it. */
+function missedByUploaders({ terms }: SourceLog, uploads: readonly Upload[]): MissedTombstones {
+  const missed = new Map<number, number[]>();
+  for (const { leaderEpoch, from, to } of uploads) {
+    for (const [tombstone, older] of terms.get(leaderEpoch)?.missedTombstones ?? []) {
+      entryIn(missed, tombstone, () => []).push(...older.filter((offset) => from <= offset && offset < to));
+    }
+  }
+  return missed;
 }
 
 function transactionsOf({ oracle: { facts, transactions }, logs }: SourceHistory): Map<string, SourceTransaction> {

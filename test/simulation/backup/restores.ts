@@ -60,7 +60,7 @@ export class Restores {
   restore({ disasterMs, target, stored }: RestoreChoice, bucket: Bucket, random: SeededRandom): void {
     const { source, schemaIds, mirror } = this.#world;
     const counters = this.#counters;
-    const expectation = expectationOf(source, stored);
+    const expectation = expectationOf(source, stored, bucket);
     // New ids follow from the time, so a clock of the source that had jumped ahead prolongs the downtime.
     const jumpMs = schemaIds === undefined ? 0 : source.oracle.facts.clocks.aheadMs(disasterMs) - SKEW_MS_MAX;
     const from = { bucket: new Map(bucket), startMs: disasterMs + DOWNTIME_MS + jumpMs, target };

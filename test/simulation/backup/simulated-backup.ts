@@ -213,7 +213,7 @@ export class SimulatedBackup {
     if (pins.length === 0) return;
     const random = this.#random.split("topic");
     const stored = random.pick(pins);
-    const expectation = expectationOf(this.#source, stored);
+    const expectation = expectationOf(this.#source, stored, this.#store.objects);
     const name = `restore of a topic from point ${stored.point.id}`;
     this.#attempt(name, () =>
       restoreTopic(this.#cluster, { stored, expectation, mirror: this.#setting.mirror }, random),

@@ -1,4 +1,5 @@
 import { WALL_START_MS } from "../world/process.ts";
+import { entryIn } from "./entry-in.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import { lossyElectionsAfter } from "./lossy-elections.ts";
 import { standingOf } from "./outcomes.ts";
@@ -105,6 +106,7 @@ export function checkGone(facts: Facts, partition: PartitionFacts, what: { mirro
   const place = placeOf({ offset, leaderEpoch: batch.leaderEpoch });
   const record = facts.contents.record(id) ?? { key: "", isTombstone: false, timestampMs: 0 };
   const { key, isTombstone } = record;
+  if (isTombstone) entryIn(partition.tombstoneRemovers, place, () => new Set()).add(mirror.broker);
   if (isTooYoung(facts, partition, record)) {
     const lag = `${partition.minCompactionLagMs} ms`;
     return facts.fail(1, `${partition.name}: broker ${mirror.broker} has compacted offset ${offset} before ${lag}`);

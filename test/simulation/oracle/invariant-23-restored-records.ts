@@ -1,5 +1,6 @@
 import type { ReadLog } from "../clients/log-reader.ts";
 import type { LoggedRecord } from "./logged-record.ts";
+import type { MissedTombstones } from "./missed-tombstones.ts";
 
 /** What a restore must make of one partition. */
 export interface ExpectedLog {
@@ -16,6 +17,8 @@ export interface ExpectedLog {
   readonly isInternal: boolean;
   /** The keys of transactions that have lost a record. Compaction may have seen another outcome. */
   readonly doubtfulKeys: ReadonlySet<string | null>;
+  /** The deleted records that a leader still had when it uploaded them. */
+  readonly missedTombstones: MissedTombstones;
 }
 
 export const nameOfLog = ({ topic, partition }: { topic: string; partition: number }): string =>
@@ -75,7 +78,7 @@ function recordProblem(expected: ExpectedLog, read: ReadLog, record: LoggedRecor
 
 /** A consumer that reads the whole partition ends with the same value for each key. */
 function compactionProblem(expected: ExpectedLog, read: ReadLog): string | null {
-  const { records, doubtfulKeys } = expected;
+  const { records, doubtfulKeys, missedTombstones } = expected;
   const outcomes = restoredOutcomesOf(expected, read);
   const [last, lastRead] = [new Map<string | null, LoggedRecord>(), new Map<string | null, LoggedRecord>()];
   for (const record of records) {
@@ -89,6 +92,7 @@ function compactionProblem(expected: ExpectedLog, read: ReadLog): string | null 
   for (const [key, record] of last) {
     const found = lastRead.get(key);
     if (doubtfulKeys.has(key) || found === record || (record.isTombstone && found?.isTombstone !== false)) continue;
+    if (found !== undefined && missedTombstones.get(record.offset)?.includes(found.offset) === true) continue;
     const what = found === undefined ? "no record" : `the older record at ${found.offset}`;
     return `has ${what} of key ${key}, whose last ${record.isTombstone ? "tombstone" : "value"} is at ${record.offset}`;
   }

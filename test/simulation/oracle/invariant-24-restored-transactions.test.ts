@@ -12,8 +12,9 @@ function problemWithout(missingOffset: number): string | null {
   const records = ["a", "a", "b"].map((key, offset) => ({ ...common, key, offset }));
   const marker = { offset: 3, producerId: 1, isCommitMarker: true };
   const kept = [...records, marker].filter(({ offset }) => offset !== missingOffset);
+  const excuses = { doubtfulKeys: new Set(), missedTombstones: new Map() };
   const log = {
-    expected: { logStart: 0, endOffset: 3, records, outcomes: new Map(), isCompacted: true, doubtfulKeys: new Set() },
+    expected: { logStart: 0, endOffset: 3, records, outcomes: new Map(), isCompacted: true, ...excuses },
     read: { logStart: 0, endOffset: 4, records: new Map(kept.map((record) => [record.offset, record])) },
   } as unknown as RestoredLog;
   const transactions = new Map([["t", { records: new Map() } as SourceTransaction]]);

@@ -4,6 +4,7 @@ import type { Owner } from "../world/scheduler.ts";
 import { entryIn } from "./entry-in.ts";
 import type { Facts, LossyElection, PartitionFacts } from "./facts.ts";
 import { type LoggedRecord, loggedRecordsOf } from "./logged-record.ts";
+import { type MissedTombstones, missedTombstonesOf } from "./missed-tombstones.ts";
 import type { ReplicaMirror } from "./replica-mirror.ts";
 
 /** The committed log of one leader. */
@@ -15,6 +16,8 @@ export interface Term {
   readonly highWatermarks: { readonly atMs: number; readonly offset: number }[];
   /** The last one that the leader had. */
   logStart: number;
+  /** At the leader's election. */
+  readonly missedTombstones: MissedTombstones;
 }
 
 /** The history of one partition of a cluster that is backed up. */
@@ -75,18 +78,22 @@ export class SourceLogs {
 
   /** Must be called after every event, with the process that it happened to. */
   poll(owner: Owner | null): void {
-    const replicas = this.#brokers.find(({ life }) => life?.process === owner)?.life?.broker.gateway?.broker.replicas;
-    if (replicas === undefined) return;
+    const slot = this.#brokers.find(({ life }) => life?.process === owner);
+    const replicas = slot?.life?.broker.gateway?.broker.replicas;
+    if (slot === undefined || replicas === undefined) return;
     for (const partition of this.#facts.partitions.values()) {
       const replica = replicas.get(partition.topicId as never, partition.partition);
-      if (replica?.isReadyAsLeader === true) this.#read(this.of(partition), replica);
+      if (replica?.isReadyAsLeader === true) this.#read(partition, replica, slot.id);
     }
   }
 
-  #read({ terms, written }: SourceLog, { leaderEpoch, highWatermark, log }: HostedReplica): void {
-    let term = terms.get(leaderEpoch);
-    if (term === undefined)
-      terms.set(leaderEpoch, (term = { leaderEpoch, records: [], highWatermarks: [], logStart: 0 }));
+  #read(partition: PartitionFacts, { leaderEpoch, highWatermark, log }: HostedReplica, broker: number): void {
+    const { terms, written } = this.of(partition);
+    const term = entryIn(terms, leaderEpoch, (): Term => {
+      const mirror = partition.isCompacted ? partition.mirrors.get(broker) : undefined;
+      const missedTombstones = mirror === undefined ? new Map() : missedTombstonesOf(this.#facts, partition, mirror);
+      return { leaderEpoch, records: [], highWatermarks: [], logStart: 0, missedTombstones };
+    });
     term.logStart = log.logStart;
     const from = term.highWatermarks.at(-1)?.offset ?? -1;
     if (from >= highWatermark) return;
