@@ -52,6 +52,8 @@ const noReasons = new Set([
   "Unschedulable",
   "ReplicaFailure",
   "NewReplicaSetAvailable",
+  // The cause of a stalled move, which messages.md lists.
+  "CopyPaused",
   // States of a mirror's pod.
   "ContainerCreating",
   "CrashLoopBackOff",

@@ -24,6 +24,11 @@ const READS = [
 /** Files that read a property of the same name from another type. */
 const HOMONYMS: Readonly<Record<string, string>> = {
   "broker/backup/restore/restore-offer.ts": "lost",
+  "broker/broker.ts": "torn",
+  "broker/running-broker.ts": "torn",
+  "broker/storage/directory/checkpoints.ts": "torn",
+  "broker/storage/directory/data-folder.ts": "torn",
+  "broker/storage/directory/decide/judgement.ts": "torn",
   "broker/storage/repair/prefix-rewrite.ts": "removed",
   "common/contract/internal-topics.ts": "lost",
   "common/contract/security.ts": "removed",
