@@ -45,6 +45,7 @@ const KNOWN_SEEDS: Readonly<Record<string, readonly KnownSeed[]>> = {
   healing: [{ seed: 8, story: "a broker that never returns" }],
   "healing+damage": [{ seed: 1, story: "healing moves" }],
   schemas: [{ seed: 2, story: "a rewritten registry" }],
+  wal: [{ seed: 56, story: "torn logs, and a torn commit" }],
   "small-thresholds": [
     { seed: 4, story: "transactions and groups" },
     { seed: 5, story: "deleted topics" },
