@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { walFileName } from "../../../broker/storage/wal/commit-format.ts";
+import { commitsIn, walFileName } from "../../../broker/storage/wal/commit-format.ts";
 import { print } from "../../harness/histories/workload.ts";
 import { verify } from "../cluster.ts";
 import { BUSY_TOPIC } from "./ledger-load.ts";
@@ -18,10 +18,13 @@ export async function reportDamage(synced: SyncedCluster): Promise<void> {
   await load.during(() =>
     synced.untilWalIsUsed().then(() => synced.losePower({ stalls: false, writtenBack: () => 0 })),
   );
-  const record = load.absentFromSegments().at(-1);
-  assert(record !== undefined, "the segments had every acknowledged record, so nothing was tested");
-  const file = path.join(broker.options.directory, walFileName(walFileIdsOf(broker)[0]!));
+  const fileId = walFileIdsOf(broker)[0]!;
+  const file = path.join(broker.options.directory, walFileName(fileId));
   const content = readFileSync(file);
+  // Damage to the last commit cannot be told from a tear (docs/adr/0090).
+  const last = commitsIn(content, fileId).reduce((a, b) => (a.sequence > b.sequence ? a : b));
+  const record = load.absentFromSegments().findLast((name) => !last.entryBytes.includes(`${name}.`));
+  assert(record !== undefined, "no acknowledged record is only in an earlier commit, so nothing was tested");
   content[content.indexOf(`${record}.`)]! ^= 1;
   writeFileSync(file, content);
 
