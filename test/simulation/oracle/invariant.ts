@@ -34,7 +34,7 @@ export interface Invariant {
   mirrorChanged?(partition: PartitionFacts, mirror: ReplicaMirror, fromOffset: number): void;
   /** Compaction has left of these records their places. */
   mirrorCleaned?(partition: PartitionFacts, mirror: ReplicaMirror, records: readonly GoneRecord[]): void;
-  /** Records of which nobody kept a copy are gone from `fromOffset` on. */
+  /** The records from `fromOffset` on are lost, because no replica has a copy. */
   excused?(partition: PartitionFacts, fromOffset: number): void;
   /** A controller sent this to a broker. */
   controllerSaid?(broker: number, message: ToBroker): void;

@@ -134,7 +134,7 @@ export class TransactionOracle implements TransactionalObserver, CopyObserver, P
     return this.#fourteen.askingMark(group);
   }
 
-  /** Somebody has read what is committed, up to `end`. */
+  /** A client has read the committed records up to `end`. */
   read(partition: PartitionFacts, reading: CommittedReading, end: number): void {
     this.#twelve(partition, reading, end);
     this.#six(partition, reading);
@@ -154,7 +154,7 @@ export class TransactionOracle implements TransactionalObserver, CopyObserver, P
     return this.#transactions.excuses.at(timeMs);
   }
 
-  /** Which transaction is still open, once nobody writes any more; null when none is. */
+  /** The transaction that is still open after all producers have stopped; null if there is none. */
   leftOpen(): string | null {
     for (const { partition, producerId, firstOffset } of transactionsLeftOpen(this.#facts)) {
       return `${partition.name} has a transaction of producer ${producerId} open since offset ${firstOffset}`;

@@ -38,7 +38,7 @@ export interface Claim {
   readonly clusterId: string | null;
   /** The `restoreHashOf` the restore that created its data; absent if none is recorded. */
   readonly restoredFrom?: string | undefined;
-  /** The storage class that was asked for, "" for the default; null when nobody has noted it. */
+  /** The requested storage class, "" for the default; null if it was not recorded. */
   readonly desiredClass: string | null;
   readonly storageClass: string | null;
   readonly version: string;

@@ -150,7 +150,7 @@ export const shrinkingOf = (observed: ClusterObserved, brokers: readonly number[
 
 /**
  * The size of the claim template, while the replicas are not known to fit into the smaller size of the spec; otherwise
- * null. A PVC may be deleted or lost at any time, so its successor gets this size, whoever creates it.
+ * null. A PVC may be deleted or lost at any time, and the operator or the StatefulSet recreates it with this size.
  */
 export function heldSizeOf(observed: ClusterObserved): string | null {
   const { cluster, claims, statefulSet, replicaBytes } = observed;
