@@ -70,6 +70,7 @@ export class EffectiveConfig {
       broker: broker === "" ? NOTHING : this.#image.brokerConfig(broker),
       cluster: this.#image.brokerConfig(""),
       static: this.#staticConfig,
+      defaults: this.#image.defaults,
     };
   }
 
@@ -77,8 +78,10 @@ export class EffectiveConfig {
   #refresh(): void {
     const cluster = this.#image.brokerConfig("");
     const broker = this.#image.brokerConfig(this.#broker);
-    if (cluster === this.#layers.cluster && broker === this.#layers.broker) return;
-    this.#layers = { broker, cluster, static: this.#staticConfig };
+    const { defaults } = this.#image;
+    if (cluster === this.#layers.cluster && broker === this.#layers.broker && defaults === this.#layers.defaults)
+      return;
+    this.#layers = this.layersOf(this.#broker);
     this.#ofBroker = effectiveBrokerConfig(this.#layers);
     this.#ofTopics = new WeakMap();
     this.#ofSingleGroups = new WeakMap();

@@ -7,6 +7,7 @@ import { NO_QUOTAS, type Quotas, withQuotaRows } from "#contract/quotas.ts";
 import { isPending, type RestoreRow } from "#contract/restore.ts";
 import { NO_SECURITY, type Security, securityRowsOf, withSecurityRows } from "#contract/security.ts";
 import type {
+  BrokerConfigRow,
   BrokerRow,
   DiskShortage,
   DeletionRow,
@@ -15,6 +16,7 @@ import type {
   PartitionRow,
   TopicRow,
 } from "#contract/rows.ts";
+import { defaultsOf } from "#contract/sync-default.ts";
 import { coordinatingBrokerOf } from "#contract/coordinating-broker.ts";
 
 /** What brings an image to another version. `catchUp`: see `Registered.since`. */
@@ -56,6 +58,7 @@ export class MetadataImage {
   /** The oldest first. */
   readonly #completedDeletions = new Set<TopicId>();
   readonly #brokerConfigs = new Map<string, Readonly<Record<string, string>>>();
+  #defaults = defaultsOf(this.#brokers.values());
   #security: Security | null = null;
   #diskShortages: ReadonlyMap<BrokerId, DiskShortage> = new Map();
   /** Null before a controller has told any. */
@@ -149,6 +152,11 @@ export class MetadataImage {
   /** What was set dynamically on one broker ("3") or on all ("" ). */
   brokerConfig(broker: string): Readonly<Record<string, string>> {
     return this.#brokerConfigs.get(broker) ?? NOTHING_SET;
+  }
+
+  /** `BrokerConfigLayers.defaults`. The same object as long as they have not changed. */
+  get defaults(): Readonly<Record<string, string>> {
+    return this.#defaults;
   }
 
   /** Users and ACLs; null before a controller has sent any. Its maps are replaced when something in them changes. */
@@ -303,7 +311,15 @@ export class MetadataImage {
     this.#restore = rows.restore ?? this.#restore;
     // While a restore is pending, backup does not start and no topic is created. So the cluster has started empty.
     if (isPending(this.#restore) && (rows.backup !== undefined || rows.topics.length > 0)) this.#restore = null;
-    return { brokers, topics, partitions, deletions: rows.deletions, brokerConfigs: rows.brokerConfigs };
+    const brokerConfigs = [...rows.brokerConfigs, ...this.#updateDefaults()];
+    return { brokers, topics, partitions, deletions: rows.deletions, brokerConfigs };
+  }
+
+  /** Listeners see a change of the defaults as a change of the settings of all brokers. */
+  #updateDefaults(): BrokerConfigRow[] {
+    const before = this.#defaults;
+    this.#defaults = defaultsOf(this.#brokers.values());
+    return this.#defaults === before ? [] : [{ broker: "", config: this.brokerConfig("") }];
   }
 
   #applyBroker(row: BrokerRow): boolean {

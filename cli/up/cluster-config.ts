@@ -3,6 +3,7 @@ import { brokerConfigKeys } from "#contract/config-keys.ts";
 import { validateStaticConfig } from "#contract/config-validation.ts";
 import { withoutIgnoredKeys } from "#contract/ignored-keys.ts";
 import { DEFAULT_FACTOR_KEY, defaultMinIsrFor, FULL_FACTOR, sizeDefaults } from "#contract/size-defaults.ts";
+import { UNSYNCED } from "#contract/sync-default.ts";
 
 /**
  * Kafka's settings for every process: defaults that depend on the number of brokers, then the Cluster's `own`.
@@ -10,7 +11,7 @@ import { DEFAULT_FACTOR_KEY, defaultMinIsrFor, FULL_FACTOR, sizeDefaults } from 
  */
 export function clusterConfig(
   own: Readonly<Record<string, string>>,
-  { brokers, isForTests }: { brokers: number; isForTests: boolean },
+  { brokers, isForTests, isTemporary = false }: { brokers: number; isForTests: boolean; isTemporary?: boolean },
 ): Record<string, string> {
   const sized = sizeDefaults(own, brokers);
   const factor = Number(sized[DEFAULT_FACTOR_KEY]);
@@ -24,6 +25,8 @@ export function clusterConfig(
     "transaction.state.log.min.isr": String(defaultMinIsrFor(factor)),
     // A test has all its consumers at once, and would wait three seconds for others.
     ...(isForTests ? { "group.initial.rebalance.delay.ms": "0" } : {}),
+    // The records of a temporary cluster are deleted when it stops.
+    ...(isTemporary ? UNSYNCED : {}),
   };
   const known = Object.entries(defaults).filter(([key]) => brokerConfigKeys.has(key));
   const config = { ...Object.fromEntries(known), ...withoutIgnoredKeys(own) };

@@ -321,7 +321,8 @@ export class LocalCluster {
     const had = before?.kafka.length ?? 0;
     if (desired < had && !this.#options.mayScaleDown) rejectScaleDown(this.#options.folder, { had, desired });
     // An invalid config must be rejected before the identity remembers it.
-    this.#config = clusterConfig(this.#settings.config, { brokers: desired, isForTests: isTemporary || isContainer });
+    const isForTests = isTemporary || isContainer;
+    this.#config = clusterConfig(this.#settings.config, { brokers: desired, isForTests, isTemporary });
     // Surplus brokers run until they are drained.
     const brokers = Math.max(had, desired);
     if (isContainer) this.#heapFlags = heapFlagsOf(memoryLimitBytes(), { brokers, hasConsole: consolePort !== null });

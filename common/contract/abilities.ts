@@ -4,6 +4,9 @@ export const RECORDS_INCARNATION = "records-incarnation";
 /** A broker writes share groups' dead letters (docs/adr/0091). No broker older than 0.7.0 has this ability. */
 export const DEAD_LETTERS = "dead-letters";
 
+/** A broker syncs every record by default, once all brokers have this ability (sync-default.ts). 0.7.0 lacks it. */
+export const SYNCS_BY_DEFAULT = "syncs-by-default";
+
 /** A broker has an object store and serves tiered topics. It is not in `ABILITIES`, because it needs the store. */
 export const TIERED_STORAGE = "tiered-storage";
 
@@ -20,7 +23,7 @@ export const AUTO_RESTORE = "auto-restore";
 export const BACKUP_CHECK = "backup-check";
 
 /**
- * What every supported broker can do. Release 0.7.0 enables a function only if all brokers' rows have its ability, so
+ * What every broker of this version can do. Release 0.7.0 enables a function only if all brokers' rows have its ability, so
  * none may be removed from the registration or the row.
  */
 export const ABILITIES: readonly string[] = [
@@ -37,6 +40,7 @@ export const ABILITIES: readonly string[] = [
   "demotion",
   "group-principals",
   DEAD_LETTERS,
+  SYNCS_BY_DEFAULT,
 ];
 
 /** `ABILITIES`, and those of backup and restore as far as the broker has their object stores. */

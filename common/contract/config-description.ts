@@ -116,6 +116,6 @@ function brokerSettings(name: string, layers: BrokerConfigLayers): ConfigSetting
   add(layers.broker[name], configSources.dynamicBroker);
   add(layers.cluster[name], configSources.dynamicDefaultBroker);
   add(layers.static[name], configSources.staticBroker);
-  add(brokerConfigKeys.get(name)?.defaultValue, configSources.default);
+  add(layers.defaults?.[name] ?? brokerConfigKeys.get(name)?.defaultValue, configSources.default);
   return settings;
 }

@@ -14,6 +14,8 @@ export interface BrokerConfigLayers {
   readonly cluster: ConfigMap;
   /** The settings that the brokers were started with. */
   readonly static: ConfigMap;
+  /** The defaults that an older broker imposes on its cluster (sync-default.ts). Absent: none. */
+  readonly defaults?: ConfigMap;
 }
 
 export const NO_BROKER_CONFIG: BrokerConfigLayers = { broker: {}, cluster: {}, static: {} };
@@ -356,8 +358,8 @@ export function brokerValue(name: string, layers: BrokerConfigLayers): string {
   return key.synonyms.length > 0 ? firstSynonym(key, layers) : plainBrokerValue(key, layers)!;
 }
 
-const plainBrokerValue = (key: ConfigKey, { broker, cluster, static: started }: BrokerConfigLayers): string | null =>
-  broker[key.name] ?? cluster[key.name] ?? started[key.name] ?? key.defaultValue;
+const plainBrokerValue = ({ name, defaultValue }: ConfigKey, layers: BrokerConfigLayers): string | null =>
+  layers.broker[name] ?? layers.cluster[name] ?? layers.static[name] ?? layers.defaults?.[name] ?? defaultValue;
 
 function firstSynonym(key: ConfigKey, layers: BrokerConfigLayers): string {
   for (const synonym of key.synonyms) {

@@ -8,6 +8,7 @@ import {
   syncsEachRecord,
 } from "./record-protection.ts";
 import type { TopicRow } from "./rows.ts";
+import { UNSYNCED } from "./sync-default.ts";
 import { REMOTE_STORAGE_KEY } from "./tiering-conflict.ts";
 
 /*
@@ -47,7 +48,7 @@ function protectsRecords({ config }: TopicRow, key: KeepableKey, defaults: reado
   return defaults.some((layers) => {
     const value = topicValue(key, {}, layers);
     // The brokers may not have a changed default yet, so a value that equals it is compared with Kafka's default.
-    const after = value === own ? topicValue(key, {}, NO_BROKER_CONFIG) : value;
+    const after = value === own ? topicValue(key, {}, { ...NO_BROKER_CONFIG, defaults: UNSYNCED }) : value;
     return protectsLess(key, { before: config, after: { [key]: after } });
   });
 }

@@ -7,6 +7,7 @@ import { type GroupConfigs, withGroupConfigRows } from "#contract/group-settings
 import { type Promotions, withPromotionRows } from "#contract/mirror.ts";
 import { type Quotas, withQuotaRows } from "#contract/quotas.ts";
 import { type Security, withSecurityRows } from "#contract/security.ts";
+import { defaultsOf } from "#contract/sync-default.ts";
 import type { Change } from "./changes.ts";
 import type { History } from "./history.ts";
 import { HoldingsDraft } from "./holdings.ts";
@@ -21,6 +22,7 @@ export interface Draft extends State {
   nextBrokerEpoch: number;
   nextProducerId: number;
   history: History;
+  defaults: ConfigMap;
   flushCounts: FlushCounts;
   security: Security;
   quotas: Quotas;
@@ -76,10 +78,12 @@ function applyOne(draft: Draft, change: Change): void {
       return;
     case "broker":
       draft.brokers.set(change.broker.id, change.broker);
+      draft.defaults = defaultsOf(draft.brokers.values());
       return;
     case "brokerRemoved":
       draft.brokers.delete(change.id);
       draft.brokerConfigs.delete(String(change.id));
+      draft.defaults = defaultsOf(draft.brokers.values());
       return;
     case "partition":
       return applyPartition(draft, change.row);

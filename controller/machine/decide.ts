@@ -52,10 +52,10 @@ import { decideUsersAlterRequested } from "./decide/users-alter-requested.ts";
 import type { Decision } from "./decision.ts";
 import type { Event } from "./events.ts";
 import type { State } from "./state.ts";
-import { decideWithStateSyncing } from "./syncing/state-topics.ts";
+import { decideWithSyncing } from "./syncing/indirect-changes.ts";
 
 /** Every decision of the controller. An event goes in; the changes to commit, and an answer, come out. */
-export const decide = (state: State, event: Event): Decision => decideWithStateSyncing(state, event, decideEvent);
+export const decide = (state: State, event: Event): Decision => decideWithSyncing(state, event, decideEvent);
 
 function decideEvent(state: State, event: Event): Decision {
   switch (event.kind) {

@@ -38,6 +38,7 @@ import type { RestoreRow } from "#contract/restore.ts";
 import { NO_SECURITY, type Security, type SecurityRows, securityRowsOf, withSecurityRows } from "#contract/security.ts";
 import type { SetAsideSummary } from "#contract/set-aside.ts";
 import { withDefaultMinIsr } from "#contract/size-defaults.ts";
+import { defaultsOf } from "#contract/sync-default.ts";
 import { isAvailableBroker } from "#contract/demoted-replicas.ts";
 import type { ReplacementDrain } from "#contract/drain.ts";
 import type { History } from "./history.ts";
@@ -120,6 +121,8 @@ export interface State {
   readonly nextBrokerEpoch: number;
   readonly nextProducerId: number;
   readonly brokers: ReadonlyMap<BrokerId, BrokerRecord>;
+  /** `BrokerConfigLayers.defaults`, which follow from `brokers`. */
+  readonly defaults: ConfigMap;
   readonly topics: ReadonlyMap<TopicId, TopicRow>;
   readonly topicIds: ReadonlyMap<string, TopicId>;
   /** Names of topics, by `collisionKey`. */
@@ -172,6 +175,7 @@ export function stateOf(stored: StoredState, version: MetadataVersion, staticCon
     nextBrokerEpoch: stored.nextBrokerEpoch,
     nextProducerId: stored.nextProducerId,
     brokers: new Map(stored.brokers.map((broker) => [broker.id, broker])),
+    defaults: defaultsOf(stored.brokers.values()),
     topics: new Map(stored.topics.map((topic) => [topic.topicId, topic])),
     topicIds: new Map(stored.topics.map((topic) => [topic.name, topic.topicId])),
     takenNames: new Map(stored.topics.map(({ name }) => [collisionKey(name), name])),
@@ -315,6 +319,7 @@ export const topicLayers = (state: State): BrokerConfigLayers => ({
   broker: {},
   cluster: state.brokerConfigs.get("") ?? {},
   static: withDefaultMinIsr(state.staticConfig),
+  defaults: state.defaults,
 });
 
 export const topicConfigOf = (state: State, topic: Pick<TopicRow, "config">): TopicConfig =>

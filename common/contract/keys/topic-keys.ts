@@ -68,10 +68,12 @@ export const topicKeys: ConfigKeyDrafts = {
   },
   "flush.messages": {
     type: "long",
-    defaultValue: LONG_MAX,
+    defaultValue: "1",
     least: 1,
     synonyms: ["log.flush.interval.messages"],
-    doc: "Number of records between fsyncs. 1: every in-sync replica syncs a record before it is acknowledged.",
+    doc:
+      "Number of records between fsyncs. 1: every in-sync replica syncs a record before it is acknowledged. With a " +
+      `higher value, a power loss can lose acknowledged records. Kafka's default is ${LONG_MAX}.`,
   },
   "flush.ms": {
     type: "long",

@@ -40,7 +40,7 @@ const validPartOf = (config: ConfigMap): ConfigMap =>
 
 function differencesOf(source: Source, layers: BrokerConfigLayers): Difference[] {
   const before = {
-    broker: {},
+    ...layers,
     cluster: validPartOf(dynamicConfigOf(source)),
     static: validPartOf(source.staticConfig ?? layers.static),
   };

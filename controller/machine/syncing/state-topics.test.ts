@@ -20,7 +20,8 @@ const REVIEW: Event = { kind: "circumstancesChanged" };
 
 function stateAfter(...lines: string[]): State {
   const scenario = new Scenario();
-  for (const line of ["register 1", `create ${OFFSETS_TOPIC} on=1`, ...lines]) scenario.run(line);
+  // A broker of 0.7.0 gives the cluster an unsynced default.
+  for (const line of ["register 1 0.7.0", `create ${OFFSETS_TOPIC} on=1`, ...lines]) scenario.run(line);
   return scenario.state;
 }
 
@@ -110,8 +111,8 @@ test.each([
 test.each([
   ["a synced topic, from 0.7.0", SYNCED, {}, "1 by the controller"],
   ["a synced topic", SYNCED, { config: SYNCED, syncsWithUserTopics: true }, "1 by the controller"],
-  ["no synced topic", {}, { config: SYNCED, syncsWithUserTopics: true }, "unset"],
-  ["a user's setting", {}, { config: SYNCED }, "1"],
+  ["no synced topic", { "flush.messages": "100" }, { config: SYNCED, syncsWithUserTopics: true }, "unset"],
+  ["a user's setting", { "flush.messages": "100" }, { config: SYNCED }, "1"],
 ] as const)("the restore of a point with %s", async (_, config, offsets, setting) => {
   const cluster = await BackupCluster.of(RESTORED, [having({ hasSource: true }), having({ hasSource: true })]);
   const topics = [backedUpTopic(OFFSETS_TOPIC, offsets), backedUpTopic("t", { config })];

@@ -1,12 +1,7 @@
 import { OFFSETS_TOPIC, SHARES_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { FLUSH_MESSAGES_KEY } from "#contract/record-protection.ts";
 import type { TopicRow } from "#contract/rows.ts";
-import { apply } from "../apply.ts";
-import type { Change } from "../changes.ts";
-import type { Decision } from "../decision.ts";
-import type { Event } from "../events.ts";
 import { type State, topicByName, topicConfigOf } from "../state.ts";
-import { loosenedRows } from "./loosened-rows.ts";
 
 /*
  * While any user topic is synced, so are the topics of offsets, transaction state and share state. The controller puts
@@ -15,9 +10,6 @@ import { loosenedRows } from "./loosened-rows.ts";
  */
 
 const STATE_TOPICS: readonly string[] = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARES_TOPIC];
-
-/** The changes that can start or end the syncing of a topic. */
-const SETTING_KINDS: ReadonlySet<Change["kind"]> = new Set(["topic", "topicDeleted", "brokerConfig"]);
 
 function hasSyncedUserTopic(state: State): boolean {
   const { synced, unset } = state.flushCounts;
@@ -44,27 +36,8 @@ export function withStateSyncing(state: State, topic: TopicRow): TopicRow {
   return { ...own, config: { ...own.config, [FLUSH_MESSAGES_KEY]: "1" }, syncsWithUserTopics: true };
 }
 
-/** Decides an event, and starts or ends the syncing of the state topics in its last commit. */
-export function decideWithStateSyncing(
-  state: State,
-  event: Event,
-  decide: (state: State, event: Event) => Decision,
-): Decision {
-  const decision = decide(state, event);
-  const settings = decision.commits.flatMap((changes) => changes.filter(({ kind }) => SETTING_KINDS.has(kind)));
-  // `circumstancesChanged` follows a takeover and a new static configuration.
-  if (settings.length === 0 && event.kind !== "circumstancesChanged") return decision;
-  const after = apply(state, settings, state.version);
-  const topics = revisedTopics(after);
-  if (topics.length === 0) return decision;
-  const loosened = loosenedRows(topics, { before: state, after });
-  // The decision may change the same partitions, so it must start from their new epochs.
-  const { commits, answer } = loosened.length === 0 ? decision : decide(apply(state, loosened, state.version), event);
-  const last = [...(commits.at(-1) ?? []), ...topics.map((row): Change => ({ kind: "topic", row }))];
-  return { commits: [...(loosened.length === 0 ? [] : [loosened]), ...commits.slice(0, -1), last], answer };
-}
-
-function revisedTopics(state: State): TopicRow[] {
+/** The state topics whose rows lack the controller's setting although they need it, or the reverse. */
+export function revisedStateTopics(state: State): TopicRow[] {
   return STATE_TOPICS.flatMap((name) => {
     const topic = topicByName(state, name);
     if (topic === null) return [];

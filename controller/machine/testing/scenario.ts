@@ -17,6 +17,7 @@ import { DEFAULT_MOVE_OPTIONS } from "#contract/balancing.ts";
 import { describeRanges } from "#base/offset-ranges.ts";
 import type { AdminRequest } from "#contract/admin-calls.ts";
 import type { PartitionName, Registration } from "#contract/control.ts";
+import { ABILITIES, SYNCS_BY_DEFAULT } from "#contract/abilities.ts";
 import type { WaitReason } from "#contract/election-wait.ts";
 import type { ConflictVerdict } from "#contract/log-conflict.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
@@ -381,6 +382,7 @@ export class Scenario {
       hasIoErrorMark: words.has("ioerror"),
       damaged: damaged === undefined ? [] : [this.#find(damaged)],
       ...(words.has("torn") ? { torn: [this.#find(damaged!)] } : {}),
+      ...(words.has("0.7.0") ? { abilities: ABILITIES.filter((ability) => ability !== SYNCS_BY_DEFAULT) } : {}),
     });
     const known = this.#state.brokers.get(registration.brokerId);
     return { ...registration, predecessors: predecessorsOf(registration, known === undefined ? [] : [known]) };

@@ -2,5 +2,4 @@ import type * as original from "../../../controller/machine/syncing/state-topics
 
 export * from "../../../controller/machine/syncing/state-topics.ts";
 
-export const decideWithStateSyncing: typeof original.decideWithStateSyncing = (state, event, decide) =>
-  decide(state, event);
+export const revisedStateTopics: typeof original.revisedStateTopics = () => [];
