@@ -20,6 +20,7 @@ export class DemoCluster {
   readonly #process: ChildProcess;
   #watcher: ChildProcess | null = null;
   #printed = "";
+  #hasFailedToStart = false;
   readonly #whenGone: Promise<void>;
 
   constructor(resources: string) {
@@ -48,7 +49,10 @@ export class DemoCluster {
         START_MS_MAX,
       ).unref();
     });
-    return line;
+    return line.catch((error: unknown) => {
+      this.#hasFailedToStart = true;
+      throw error;
+    });
   }
 
   #lastWords(): string {
@@ -105,8 +109,9 @@ export class DemoCluster {
     });
   }
 
-  /** Stops everything that was started here and removes its folder. */
+  /** Stops everything that was started here. Removes its directory, unless an error of the start names logs in it. */
   async stop(): Promise<void> {
+    const keepsLogs = this.#hasFailedToStart;
     this.#watcher?.disconnect();
     this.#watcher = null;
     this.#process.kill("SIGTERM");
@@ -114,7 +119,7 @@ export class DemoCluster {
     await this.#whenGone;
     clearTimeout(timer);
     this.#killAll();
-    rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 });
+    if (!keepsLogs) rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 });
   }
 
   #killAll(): void {

@@ -54,10 +54,12 @@ export async function readTopic(
         const leader = metadata?.partitions[cursor.partition]?.leader ?? -1;
         if (leader >= 0 && cursor.next < cursor.end) leaders.set(leader, [...(leaders.get(leader) ?? []), cursor]);
       }
+      const before = progressOf(cursors);
       const reads = [...leaders].map(([node, mine]) =>
         readLeader({ consumer, node, topicId: metadata?.id ?? "" }, mine, onRecord),
       );
       const results = await Promise.allSettled(reads);
+      if (progressOf(cursors) > before) attempt = 0;
       const fault = results.find((result) => result.status === "rejected");
       if (fault !== undefined && attempt === ATTEMPTS_MAX) throw fault.reason;
     }
@@ -66,6 +68,9 @@ export async function readTopic(
   }
 }
 
+const progressOf = (cursors: readonly Cursor[]): bigint => cursors.reduce((sum, { next }) => sum + next, 0n);
+
+/** Returns after a fetch without records: that is how the client reports that a partition has another leader. */
 async function readLeader(
   { consumer, node, topicId }: { consumer: Consumer<Buffer, Buffer, Buffer, Buffer>; node: number; topicId: string },
   cursors: readonly Cursor[],
@@ -74,6 +79,7 @@ async function readLeader(
   for (;;) {
     const open = cursors.filter(({ next, end }) => next < end);
     if (open.length === 0) return;
+    const before = progressOf(open);
     const partitions = open.map(({ partition, next }) => ({
       partition,
       currentLeaderEpoch: -1,
@@ -92,6 +98,7 @@ async function readLeader(
       const cursor = open.find(({ partition }) => partition === partitionIndex);
       for (const batch of cursor === undefined ? [] : (records ?? [])) deliver(batch, cursor!, onRecord);
     }
+    if (progressOf(open) === before) return;
   }
 }
 
