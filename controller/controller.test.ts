@@ -2,6 +2,7 @@ import { describe, expect, test } from "@jest/globals";
 import { brokerId, controllerEpoch, type Incarnation } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { ABILITIES, DEAD_LETTERS } from "#contract/abilities.ts";
+import { UNSYNCED } from "#contract/sync-default.ts";
 import { FakeBroker, TestCluster } from "./testing/cluster.ts";
 import { noFaults, type StoreFault } from "./testing/memory-store.ts";
 
@@ -225,7 +226,7 @@ describe("failure detection", () => {
 
 describe("a start with other settings", () => {
   test("clears `synced` before any broker may rely on the relaxed setting", async () => {
-    const strict = new TestCluster({ config: { "log.flush.interval.messages": "1" } });
+    const strict = new TestCluster();
     await strict.start(2);
     await strict.createTopic("t", [[1, 2]]);
     const { topicId, partition, leaderEpoch, partitionEpoch } = strict.row();
@@ -233,7 +234,7 @@ describe("a start with other settings", () => {
     await settle();
     expect(strict.row()).toMatchObject({ synced: true, partitionEpoch: 1 });
     await strict.controller.stop();
-    const loose = new TestCluster({ metadata: strict.metadata, clock: strict.clock });
+    const loose = new TestCluster({ metadata: strict.metadata, clock: strict.clock, config: UNSYNCED });
     await loose.start(0);
     await settle();
     expect(loose.row()).toMatchObject({ synced: false, leader: 1, isr: [1, 2], partitionEpoch: 2 });

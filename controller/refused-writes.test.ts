@@ -111,7 +111,7 @@ test("a request that needs two commits fails if the store fails at the second", 
     if (names(write).length > 0) throw new TidemarkError("DISK_FAILED", "input/output error");
     return null;
   };
-  const changes = [{ key: "flush.messages", operation: "delete", value: null }] as const;
+  const changes = [{ key: "flush.messages", operation: "set", value: "100" }] as const;
   const resources = [{ kind: "topic", name: "t", changes }] as const;
   const response = await cluster.admin({ kind: "alterConfigs", resources, validateOnly: false });
   expect(cluster.row().synced).toBe(false);

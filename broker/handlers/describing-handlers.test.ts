@@ -43,7 +43,7 @@ describe("DescribeConfigs", () => {
     expect(shown.get("retention.ms")).toEqual(["9", 1]);
     expect(shown.get("max.message.bytes")).toEqual(["77", 3]);
     expect(shown.get("segment.bytes")).toEqual(["2048", 4]);
-    expect(shown.get("flush.messages")).toEqual(["9223372036854775807", 5]);
+    expect(shown.get("flush.messages")).toEqual(["1", 5]);
     expect(configs.every(({ readOnly, isSensitive }) => !readOnly && !isSensitive)).toBe(true);
   });
 

@@ -10,6 +10,7 @@ import type { LossCheck } from "#contract/loss-check.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { SlabPool } from "#base/slab-pool.ts";
+import { UNSYNCED } from "#contract/sync-default.ts";
 import type { Network } from "#ports/network.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import type { ShareStateStore } from "../groups/share/delivery/share-state-store.ts";
@@ -74,6 +75,8 @@ export class Alone {
     this.#folder = await DataFolder.open({ disk, random, clusterId: "c", brokerId: 1 as BrokerId });
     this.broker = new TestBroker({
       ...options,
+      // The logs have `defaultLogConfig`, which does not sync.
+      config: UNSYNCED,
       replicas: { get: (...at) => this.#manager.get(...at), getByName: (...at) => this.#manager.getByName(...at) },
     });
     this.#manager = new ReplicaManager(

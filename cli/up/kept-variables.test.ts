@@ -14,7 +14,7 @@ test.each<ConfigMap>([
   { "log.retention.hours": "1000" },
   { "log.cleanup.policy": "compact" },
   { "log.cleaner.min.compaction.lag.ms": "1000" },
-  { "log.flush.interval.messages": "1" },
+  { "log.flush.interval.ms": "1000" },
   { "offsets.retention.minutes": "100000" },
 ])("an omitted variable for %j is kept", (config) => {
   expect(keptVariables(start({ ...config, "num.partitions": "3" }), start({ "num.partitions": "2" }))).toEqual(config);

@@ -23,8 +23,8 @@ export const AUTO_RESTORE = "auto-restore";
 export const BACKUP_CHECK = "backup-check";
 
 /**
- * What every broker of this version can do. Release 0.7.0 enables a function only if all brokers' rows have its ability, so
- * none may be removed from the registration or the row.
+ * What every broker of this version can do. Release 0.7.0 enables a function only if all brokers' rows have its
+ * ability, so none may be removed from the registration or the row.
  */
 export const ABILITIES: readonly string[] = [
   "transactions",

@@ -2,12 +2,12 @@ import { describe, expect, test } from "@jest/globals";
 import { effectiveBrokerConfig, effectiveTopicConfig, NO_BROKER_CONFIG } from "./config-values.ts";
 
 describe("values in force", () => {
-  test("without settings they are Kafka's defaults", () => {
+  test("without settings they are Kafka's defaults, except that every record is synced", () => {
     const topic = effectiveTopicConfig({}, NO_BROKER_CONFIG);
     expect(topic.retentionMs).toBe(7 * 24 * 3_600_000);
     expect(topic.segmentBytes).toBe(2 ** 30);
     expect(topic.maxMessageBytes).toBe(1_048_588);
-    expect(topic.flushMessages).toBe(Number.MAX_SAFE_INTEGER);
+    expect(topic.flushMessages).toBe(1);
     expect(topic.timestampType).toBe("CreateTime");
     expect(effectiveBrokerConfig(NO_BROKER_CONFIG).socketRequestMaxBytes).toBe(104_857_600);
   });

@@ -14,6 +14,7 @@ import { endTxn } from "#protocol/apis/26-end-txn.ts";
 import { type WriteTxnMarkersRequest, writeTxnMarkers } from "#protocol/apis/27-write-txn-markers.ts";
 import { describeTransactions } from "#protocol/apis/65-describe-transactions.ts";
 import { listTransactions } from "#protocol/apis/66-list-transactions.ts";
+import { UNSYNCED } from "#contract/sync-default.ts";
 import type { AskBroker } from "#protocol/question.ts";
 import { partitionOfKey } from "../../coordination/key-hash.ts";
 
@@ -38,7 +39,8 @@ class Scene {
 
   constructor({ isReady = true, config = {} as Record<string, string>, hasAcls = false } = {}) {
     const authorization = { superUsers: [], mode: "Enforce" } as const;
-    this.broker = new TestBroker({ config, ...(hasAcls ? { authorization } : {}) });
+    // power-loss.test.ts has the transactions of synced topics.
+    this.broker = new TestBroker({ config: { ...UNSYNCED, ...config }, ...(hasAcls ? { authorization } : {}) });
     this.broker.admin = async () => ({ kind: "allocateProducerIds", first: FIRST_PRODUCER_ID, count: 1000 });
     this.broker.ask = this.#ask as AskBroker;
     this.broker.addTopic({ name: "t", id: 1, partitions: 3 });
