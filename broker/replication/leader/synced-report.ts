@@ -41,7 +41,11 @@ export class SyncedReport {
       this.#targetSync.check();
     }
     const mustBeSynced = mustSync(config);
-    if (!mustBeSynced && !row.synced) return;
+    if (!mustBeSynced && !row.synced) {
+      // The controller has ignored a report that arrived after syncing had ended, so the next one is news again.
+      this.#reported = null;
+      return;
+    }
     const isSynced =
       mustBeSynced && log.durableEnd >= highWatermark && leadership.isReady && leadership.isEveryFollowerSynced();
     const isNews = isSynced ? !row.synced : row.synced && !mustBeSynced;
