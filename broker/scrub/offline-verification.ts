@@ -4,6 +4,7 @@ import type { BrokerId } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { describeRanges, type OffsetRanges } from "#base/offset-ranges.ts";
 import type { Random } from "#base/random.ts";
+import { UNSYNCED } from "#contract/sync-default.ts";
 import type { Disk } from "#ports/disk.ts";
 import { OverlayDisk } from "#ports/overlay-disk.ts";
 import { readOrDamaged } from "#ports/stored-file.ts";
@@ -56,7 +57,8 @@ export async function verifyBrokerDirectory(ports: {
   const folder = await DataFolder.open({ disk, random, brokerId, clusterId: owner?.clusterId ?? "unknown" });
   const names = new Set(await disk.list(""));
   const logs = new LogFolders({ disk, clock, logger: silent }, folder, { mayLeaveOut: true });
-  const stored = await logs.recover(earlierLogConfigs(rows, { broker: String(brokerId), static: {} }));
+  // The recovery of a synced log rewrites its unsynced tail, which the overlay would keep in memory.
+  const stored = await logs.recover(earlierLogConfigs(rows, { broker: String(brokerId), static: UNSYNCED }));
   findings.push(...logs.wal.recovery.problems);
   const opened = new Set(stored.map(({ topic, partition }) => folderOf(topic, partition)));
   for (const path of expected.filter((name) => !opened.has(name))) {

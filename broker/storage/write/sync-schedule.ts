@@ -10,7 +10,7 @@ interface SyncLimits {
 
 const isTimed = ({ flushMs }: SyncLimits): boolean => flushMs >= 0 && flushMs <= TIMER_MS_MAX;
 
-/** False by default: then neither a number of records nor a time ever makes a sync due. */
+/** False if syncing is off: then neither a number of records nor a time ever makes a sync due. */
 export const isSyncLimited = (limits: SyncLimits): boolean =>
   limits.flushMessages < Number.MAX_SAFE_INTEGER || isTimed(limits);
 
