@@ -157,9 +157,11 @@ export class LogCompaction {
 
   /** Null when nothing that could be compacted is dirty. Throws LOG_CORRUPT. */
   async dirtiness(now: { lastStableOffset: Offset; nowMs: number }): Promise<Dirtiness | null> {
-    // In its turn: segments that are looked at stay where they are.
-    return await this.#log.turns.runInterruptibly(async () =>
-      this.#log.isClosed || isDamaged(this.#log) ? null : await this.#dirtinessNow(now),
+    const log = this.#log;
+    // In its turn: segments that are looked at stay where they are. During a truncation a run would end without I/O,
+    // and the cleaner's retries would keep the event loop from finishing the write that the truncation waits for.
+    return await log.turns.runInterruptibly(async () =>
+      log.isClosed || log.turns.isCutting || isDamaged(log) ? null : await this.#dirtinessNow(now),
     );
   }
 
