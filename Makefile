@@ -159,6 +159,7 @@ compat: setup ## Check that all released commands, routes, APIs, configs, resour
 .PHONY: compat-roll
 compat-roll: setup ## Test a rolling upgrade and rollback while clients write (FROM=COMMIT selects the release)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/compat/roll.ts --from $(FROM)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/sync-default/main.ts
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/wal/roll.ts --from $(FROM)
 	@$(NODE) test/compat/demotion.ts
 	@$(NODE) test/operations/rollback.ts

@@ -4,11 +4,9 @@ import path from "node:path";
 import { commitsIn, walFileName } from "../../../broker/storage/wal/commit-format.ts";
 import { print } from "../../harness/histories/workload.ts";
 import { verify } from "../cluster.ts";
-import { BUSY_TOPIC } from "./ledger-load.ts";
+import { BUSY_TOPIC, partitionOf } from "./ledger-load.ts";
 import { walFileIdsOf } from "./stored-wal.ts";
 import type { SyncedCluster } from "./synced-cluster.ts";
-
-const partitionOf = (record: string): string => record.split("-").at(-1)!;
 
 /** The only broker loses power, and one bit flips in the only copy of an acknowledged record. */
 export async function reportDamage(synced: SyncedCluster): Promise<void> {

@@ -29,7 +29,7 @@ async function losePowerAndStart(synced: SyncedCluster, checkout: string): Promi
     const { length } = load.absentFromSegments();
     assert(length > 0, "the segments had every acknowledged record, so the replay was not tested");
     await synced.start(checkout);
-    await synced.untilAcknowledged(LATER_RECORDS_MIN);
+    await load.untilAcknowledged(LATER_RECORDS_MIN);
     return length;
   });
   assert.deepEqual(cluster.brokers.map(intactReplaysOf), replays, "a broker did not replay its whole write-ahead log");
@@ -46,7 +46,9 @@ const runs = path.join(root, ".cache", "chaos");
 mkdirSync(runs, { recursive: true });
 const directory = mkdtempSync(path.join(runs, "power-loss-"));
 print(`power-loss: in ${directory}`);
-const options = { directory: path.join(directory, "cluster"), brokerCount: 3, checkout: released };
+// 0.7.0 does not sync by default.
+const topicConfig = { "flush.messages": "1" };
+const options = { directory: path.join(directory, "cluster"), brokerCount: 3, checkout: released, topicConfig };
 await SyncedCluster.run(options, async (synced) => {
   for (const [step, checkout] of Object.entries({
     [`upgrade from ${from}`]: root,

@@ -24,6 +24,10 @@ export interface SyncedOptions {
   readonly preloads?: readonly string[];
   /** The directory of the code that the cluster starts with. Default: this checkout. */
   readonly checkout?: string;
+  /** Further settings of the brokers. */
+  readonly config?: Readonly<Record<string, string>>;
+  /** The settings of `BUSY_TOPIC`. */
+  readonly topicConfig?: Readonly<Record<string, string>>;
 }
 
 /** The last two arguments of a member are its program and its options. */
@@ -43,12 +47,12 @@ export class SyncedCluster {
   static async run(options: SyncedOptions, scenario: (synced: SyncedCluster) => Promise<void>): Promise<void> {
     const { directory, brokerCount, preloads = [], checkout = root } = options;
     mkdirSync(directory);
-    const config = { ...CONFIG, "offsets.topic.replication.factor": String(brokerCount) };
+    const config = { ...CONFIG, "offsets.topic.replication.factor": String(brokerCount), ...options.config };
     const cluster = await ChaosCluster.create({ directory, brokerCount, islands: null, store: null, config });
     const synced = new SyncedCluster(cluster, ["small-volume.ts", ...preloads]);
     const play = async (): Promise<void> => {
       await synced.start(checkout);
-      await synced.createTopic(BUSY_TOPIC, BUSY_PARTITIONS);
+      await synced.createTopic(BUSY_TOPIC, BUSY_PARTITIONS, options.topicConfig);
       await scenario(synced);
     };
     try {
@@ -64,21 +68,24 @@ export class SyncedCluster {
     this.#preloads = preloads;
   }
 
-  createTopic(name: string, partitions: number): Promise<void> {
+  createTopic(name: string, partitions: number, config: Readonly<Record<string, string>> = {}): Promise<void> {
     const { addresses } = this.cluster;
-    const config = { "flush.messages": "1" };
     return makeTopic(addresses[0]!, { name, partitions, replicas: addresses.length, config });
   }
 
   /** Starts the controller and the brokers with the code in the directory `checkout`. */
   async start(checkout: string): Promise<void> {
-    const { controller } = this.cluster;
-    controller.start(commandOf(controller, { checkout, preloads: [] }));
+    this.startMember(this.cluster.controller, checkout);
     await this.startBrokers(checkout);
   }
 
+  startMember(member: Member, checkout: string): void {
+    const preloads = member === this.cluster.controller ? [] : this.#preloads;
+    member.start(commandOf(member, { checkout, preloads }));
+  }
+
   async startBrokers(checkout = root): Promise<void> {
-    for (const broker of this.cluster.brokers) broker.start(commandOf(broker, { checkout, preloads: this.#preloads }));
+    for (const broker of this.cluster.brokers) this.startMember(broker, checkout);
     await this.cluster.untilHealthy();
   }
 
@@ -91,13 +98,7 @@ export class SyncedCluster {
       () => this.cluster.brokers.every(hasAllPartitions),
       LIVENESS,
     );
-    await this.untilAcknowledged(LOGGED_RECORDS_MIN);
-  }
-
-  async untilAcknowledged(moreRecords: number): Promise<void> {
-    const { acknowledged } = this.load;
-    const count = acknowledged.size + moreRecords;
-    await until("records are acknowledged", () => acknowledged.size >= count, LIVENESS);
+    await this.load.untilAcknowledged(LOGGED_RECORDS_MIN);
   }
 
   /** On all brokers at once. */
