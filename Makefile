@@ -179,13 +179,14 @@ e2e: setup ## Kill, pause and restart real processes while clients write, then v
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/e2e/failover.ts
 
 .PHONY: histories
-histories: setup ## Check transactions for anomalies while processes are killed and paused (MINUTES=10, SEED=n; needs Go)
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/histories/main.ts $(MINUTES) $(GIVEN_SEED)
+histories: setup ## Check transactions for anomalies while processes are killed and paused (MINUTES=10, SEED=n, UNSYNCED=1; needs Go)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/histories/main.ts $(MINUTES) $(GIVEN_SEED) \
+		$(if $(UNSYNCED),--unsynced)
 
 .PHONY: chaos
-chaos: setup ## Run histories with damage, network partitions and power loss (MINUTES=60, SEED=n, STORE=1; needs Go)
+chaos: setup ## Run histories with damage, network partitions and power loss (MINUTES=60, SEED=n, STORE=1, UNSYNCED=1; needs Go)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/main.ts --minutes $(or $(MINUTES),2) $(GIVEN_SEED) \
-		$(if $(STORE),--store)
+		$(if $(STORE),--store) $(if $(UNSYNCED),--unsynced)
 
 .PHONY: chaos-wal
 chaos-wal: setup ## Test power losses and damage with a write-ahead log (S=damage, SEED=n; needs Go)

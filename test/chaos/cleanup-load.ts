@@ -7,6 +7,7 @@ import { makeTopic } from "../harness/systems/system.ts";
 import { produce } from "#protocol/apis/00-produce.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import type { SeededRandom } from "../harness/random.ts";
+import { UNSYNCED_TOPIC } from "../harness/unsynced.ts";
 import { type CleanupHistory, compactionAnomalies, type KeyedRecord, retentionAnomalies } from "./cleanup-check.ts";
 import type { ChaosCluster } from "./cluster.ts";
 import { tieredTopicConfig } from "./tiering.ts";
@@ -25,7 +26,7 @@ const TOPICS = {
     check: compactionAnomalies,
   },
   retained: {
-    config: { "retention.bytes": String(RETENTION_BYTES) },
+    config: { "retention.bytes": String(RETENTION_BYTES), ...UNSYNCED_TOPIC },
     check: (history: CleanupHistory) => retentionAnomalies(history, RETENTION_BYTES / BATCH_BYTES.max),
   },
   /** Keeps every record on every replica, so that a run with tiered topics also compares whole logs. */

@@ -1,5 +1,5 @@
 /*
- * node test/chaos/main.ts [--minutes N] [--seed N] [--store]
+ * node test/chaos/main.ts [--minutes N] [--seed N] [--store] [--unsynced]
  * The clients and the checker of test/histories, while files are damaged, processes are killed and paused, the
  * network is partitioned, and brokers lose power. With --store the topics are tiered, and the object store fails too.
  * Exit code 1 on a failure; data and logs stay in .cache/chaos/ then.
@@ -35,7 +35,12 @@ function openIslands(count: number): Islands | null {
 
 async function main(): Promise<void> {
   const { values } = parseArgs({
-    options: { minutes: { type: "string" }, seed: { type: "string" }, store: { type: "boolean", default: false } },
+    options: {
+      minutes: { type: "string" },
+      seed: { type: "string" },
+      store: { type: "boolean", default: false },
+      unsynced: { type: "boolean", default: false },
+    },
   });
   const [minutes, seed] = [Number(values.minutes ?? 2), Number(values.seed ?? randomInt(2 ** 31))];
   if (!(minutes > 0 && Number.isFinite(minutes))) throw new Error("MINUTES must be a number above 0");
@@ -48,7 +53,7 @@ async function main(): Promise<void> {
   mkdirSync(runs, { recursive: true });
   const directory = mkdtempSync(path.join(runs, `seed-${seed}-`));
   print(`chaos: seed ${seed}, ${minutes} minutes, in ${directory}`);
-  const plan = planOf(minutes);
+  const plan = planOf(minutes, { isUnsynced: values.unsynced });
   const islands = openIslands(values.store ? STORE_ISLAND + 1 : ISLANDS);
   const store = values.store ? await startStore(directory, islands) : null;
   const config = { ...configOf(plan), ...(store === null ? {} : TIERING_CONFIG) };

@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { UNSYNCED } from "#contract/sync-default.ts";
 import { makeTopic } from "../harness/systems/system.ts";
 import type { Command } from "../harness/program.ts";
 import { clientFaults, type Faults, strike } from "../harness/histories/faults.ts";
@@ -30,20 +31,24 @@ const LONG_REST_MS = 8000;
 export interface Plan {
   readonly minutes: number;
   readonly isLong: boolean;
+  /** The brokers turn syncing off. Otherwise only the topic `retained` does. */
+  readonly isUnsynced: boolean;
   /** Grows with the length of the run, so that no history has more than about 60,000 transactions. */
   readonly pauseMs: number;
   readonly scrubIntervalMs: number;
   readonly segmentBytes: number;
 }
 
-export function planOf(minutes: number): Plan {
+export function planOf(minutes: number, { isUnsynced }: { isUnsynced: boolean }): Plan {
   const isLong = minutes >= LONG_MINUTES;
   const pauseMs = minutes <= 2 ? 0 : Math.round(5 * minutes);
-  return { minutes, isLong, pauseMs, scrubIntervalMs: isLong ? 6000 : 2000, segmentBytes: isLong ? 131_072 : 32_768 };
+  const scrubIntervalMs = isLong ? 6000 : 2000;
+  return { minutes, isLong, isUnsynced, pauseMs, scrubIntervalMs, segmentBytes: isLong ? 131_072 : 32_768 };
 }
 
-export const configOf = ({ scrubIntervalMs }: Plan): Record<string, string> => ({
+export const configOf = ({ scrubIntervalMs, isUnsynced }: Plan): Record<string, string> => ({
   ...CONFIG,
+  ...(isUnsynced ? UNSYNCED : {}),
   "default.replication.factor": "3",
   "min.insync.replicas": "2",
   "replica.lag.time.max.ms": "4000",
@@ -81,7 +86,8 @@ export async function run(cluster: ChaosCluster, { plan, random, client }: RunOp
   }
 
   const damage = new Damage(cluster, plan.scrubIntervalMs);
-  const power = new PowerLoss(cluster, [TOPIC, ...CLEANUP_TOPICS, ...(isTiered ? ["untiered"] : [])]);
+  const topics = [TOPIC, ...CLEANUP_TOPICS, ...(isTiered ? ["untiered"] : [])];
+  const power = new PowerLoss(cluster, plan.isUnsynced ? topics : ["retained"]);
   const watch = new ResourceWatch(cluster.members, path.join(directory, "resources.csv"));
   const longLived = plan.isLong ? [random.pick(cluster.brokers), cluster.controller] : [];
   const network = islands === null ? {} : networkFaults(cluster, islands);

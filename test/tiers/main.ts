@@ -29,6 +29,7 @@ const SELECTING_VARIABLES = new Set([
   "SEEDS",
   "STORE",
   "T",
+  "UNSYNCED",
 ]);
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);

@@ -74,7 +74,9 @@ const seededParts = (SEED: number): readonly Suite[] => [
     needs: ["gcc", "ip", "iptables", "java", "maven", "strace"],
     steps: [
       { target: "histories", variables: { SEED } },
+      { target: "histories", label: "unsynced", variables: { SEED, UNSYNCED: 1 } },
       { target: "chaos", variables: { SEED } },
+      { target: "chaos", label: "unsynced", variables: { SEED, UNSYNCED: 1 } },
       { target: "chaos", label: "object store", variables: { SEED, STORE: 1 } },
       { target: "chaos-wal", variables: { SEED } },
       { target: "test", label: "Garage", variables: { T: "test/object-store", TIDEMARK_TEST_STORE: "garage" } },

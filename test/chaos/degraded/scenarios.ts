@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { UNSYNCED } from "#contract/sync-default.ts";
 import type { Injector } from "./injector.ts";
 
 export interface Scenario {
@@ -11,7 +12,8 @@ export interface Scenario {
   readonly otherEnd?: number;
   /** Default: three. */
   readonly brokerCount?: number;
-  readonly topicConfig?: Readonly<Record<string, string>>;
+  /** Settings of the brokers. */
+  readonly config?: Readonly<Record<string, string>>;
 }
 
 /** Longer than any trial. */
@@ -41,10 +43,8 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   ...COMPARED,
   frozen: { isSilent: true, inject: (injector) => injector.pause({ forMs: FOREVER_MS, everyMs: FOREVER_MS }) },
   "cpu-starved": { inject: (injector) => injector.pause({ forMs: 1800, everyMs: 2000 }) },
-  "fsync-hangs": {
-    topicConfig: { "flush.messages": "1" },
-    inject: (injector) => injector.delayDisks({ writeMs: 0, syncMs: FOREVER_MS }),
-  },
+  "fsync-hangs": { inject: (injector) => injector.delayDisks({ writeMs: 0, syncMs: FOREVER_MS }) },
+  "disk-2s-unsynced": { config: UNSYNCED, inject: (injector) => slowDisk(injector, 2000) },
   "one-link-cut": { otherEnd: 2, inject: (injector) => injector.cut([2]) },
   "large-packets-lost": { inject: (injector) => injector.cut(injector.peers, "meta length > 1400") },
   "packet-loss": {

@@ -35,6 +35,8 @@ export interface Layout {
   readonly directory: string;
   readonly islands: Islands;
   readonly brokerCount: number;
+  /** Further settings of the brokers. */
+  readonly config: Readonly<Record<string, string>>;
 }
 
 export interface Cluster {
@@ -45,7 +47,8 @@ export interface Cluster {
 
 /** An unexpected exit of a process ends the trial with an uncaught error. */
 export async function startTidemark(layout: Layout): Promise<Cluster> {
-  const cluster = await ChaosCluster.create({ ...layout, config: CONFIG, store: null, envOf: mountDisk });
+  const config = { ...CONFIG, ...layout.config };
+  const cluster = await ChaosCluster.create({ ...layout, config, store: null, envOf: mountDisk });
   mountDisk(cluster.controller.options.directory);
   for (const member of cluster.members) member.start();
   await cluster.untilHealthy();
@@ -66,6 +69,7 @@ export async function startKafka(layout: Layout, jars: string): Promise<Cluster>
     const address = { host: islands.address(id), port: KAFKA_PORT };
     const settings = {
       ...CONFIG,
+      ...layout.config,
       "node.id": id,
       "process.roles": isController ? "controller" : "broker",
       "broker.rack": `node-${id % NODES}`,

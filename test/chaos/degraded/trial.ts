@@ -42,16 +42,12 @@ async function watchStatus(cluster: Cluster, { startMs, endMs }: Interval): Prom
 async function observe(trial: Trial, drivers: readonly Driver[]): Promise<Observations> {
   const { directory, durationMs, kafkaJars } = trial;
   const scenario = SCENARIOS[trial.name]!;
-  const { brokerCount = NODES, topicConfig } = scenario;
+  const { brokerCount = NODES, config = {} } = scenario;
   compileSlowDisk();
-  const layout = { directory, brokerCount, islands: Islands.open(brokerCount + 1) };
+  const layout = { directory, brokerCount, config, islands: Islands.open(brokerCount + 1) };
   const cluster = await (kafkaJars === null ? startTidemark(layout) : startKafka(layout, kafkaJars));
   const injector = new Injector(cluster, layout.islands);
-  const probe = new Probe(cluster, {
-    name: "probe",
-    leaders: cluster.brokers.map(({ id }) => id),
-    config: topicConfig,
-  });
+  const probe = new Probe(cluster, { name: "probe", leaders: cluster.brokers.map(({ id }) => id) });
   const unreplicated = { replicas: 1, config: { "min.insync.replicas": "1" } };
   const noise = new Probe(cluster, { name: "noise", leaders: injector.peers, ...unreplicated });
   await Promise.all([probe.start(), noise.start(), ...drivers.map((driver) => startTasks(cluster, driver))]);

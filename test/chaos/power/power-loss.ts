@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { LONG_MAX } from "#contract/keys/constants.ts";
 import { until } from "#testing/until.ts";
 import { BROKERS } from "../../harness/clients/cluster.ts";
 import type { Faults } from "../../harness/histories/faults.ts";
 import type { Worker } from "../../harness/histories/worker.ts";
-import { untilEachCommits } from "../../harness/histories/workload.ts";
+import { TOPIC, untilEachCommits } from "../../harness/histories/workload.ts";
 import type { SeededRandom } from "../../harness/random.ts";
 import type { ChaosCluster } from "../cluster.ts";
 import { kindOf } from "../damaged-byte.ts";
@@ -23,12 +24,11 @@ const SYNCED_COMMITS = 10;
 export class PowerLoss {
   droppedSegmentBytes = 0;
   readonly #cluster: ChaosCluster;
-  readonly #topics: readonly string[];
+  readonly #unsyncedTopics: readonly string[];
 
-  /** @param topics  all topics that clients write to. */
-  constructor(cluster: ChaosCluster, topics: readonly string[]) {
+  constructor(cluster: ChaosCluster, unsyncedTopics: readonly string[]) {
     this.#cluster = cluster;
-    this.#topics = topics;
+    this.#unsyncedTopics = unsyncedTopics;
   }
 
   faults(workers: readonly Worker[]): Faults {
@@ -72,22 +72,28 @@ export class PowerLoss {
     }
   }
 
-  /** The internal topics keep their defaults: transactions must sync their own state and offsets. */
+  /** Syncs the unsynced topics during the fault. The others must survive it without any preparation. */
   async #withSyncedTopics(workers: readonly Worker[], fault: () => Promise<void>): Promise<void> {
-    const cluster = this.#cluster;
-    await Promise.all(this.#topics.map((topic) => cluster.cli("configs", "set", "flush.messages=1", "--topic", topic)));
+    await this.#setFlushMessages("1");
     await until("flush.messages=1 is in effect", () => this.#areTopicsSynced());
-    // The state and offsets of earlier transactions become durable only with the fsyncs of later ones.
-    for (let count = 0; count < SYNCED_COMMITS; count++) await untilEachCommits(workers);
+    if (this.#unsyncedTopics.includes(TOPIC)) {
+      // The state and offsets of earlier transactions become durable only with the fsyncs of later ones.
+      for (let count = 0; count < SYNCED_COMMITS; count++) await untilEachCommits(workers);
+    }
     await fault();
-    await cluster.untilHealthy();
-    await Promise.all(this.#topics.map((topic) => cluster.cli("configs", "unset", "flush.messages", "--topic", topic)));
+    await this.#cluster.untilHealthy();
+    await this.#setFlushMessages(LONG_MAX);
+  }
+
+  async #setFlushMessages(value: string): Promise<void> {
+    const args = ["configs", "set", `flush.messages=${value}`, "--topic"];
+    await Promise.all(this.#unsyncedTopics.map((topic) => this.#cluster.cli(...args, topic)));
   }
 
   async #areTopicsSynced(): Promise<boolean> {
     const status = await this.#cluster.status();
     if (status === null) return false;
-    const ids = status.topics.filter(({ name }) => this.#topics.includes(name)).map(({ topicId }) => topicId);
+    const ids = status.topics.filter(({ name }) => this.#unsyncedTopics.includes(name)).map(({ topicId }) => topicId);
     return status.partitions.every(({ topicId, synced }) => synced === true || !ids.includes(topicId));
   }
 }

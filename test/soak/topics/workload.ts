@@ -7,6 +7,7 @@ import { GroupAdmin } from "../../../client/admin/group-admin.ts";
 import { ReassignAdmin } from "../../../client/admin/reassign-admin.ts";
 import { requestDeletion, requestTopic } from "../../../client/admin/topic-requests.ts";
 import { joinGroup } from "../../harness/clients/group-members.ts";
+import { UNSYNCED_TOPIC } from "../../harness/unsynced.ts";
 import { type Application, eventually, step } from "../cluster/cycle.ts";
 import { useGroup } from "../cluster/groups.ts";
 import { partitionsOf, read, transact, write } from "../cluster/records.ts";
@@ -66,7 +67,7 @@ async function removeFollower({ admin, name: topic }: Application): Promise<void
 export async function runCycle(application: Application): Promise<void> {
   const { admin, kafka, name, number } = application;
   // The moduli have no common factor with each other or with the transactions' 3, so every combination occurs.
-  const configs = number % 2 === 0 ? { "flush.messages": "1" } : {};
+  const configs = number % 2 === 0 ? {} : UNSYNCED_TOPIC;
   const type = (["classic", "consumer", "classic", "consumer", "share"] as const)[number % 5]!;
   const isMoved = number % 7 !== 0;
   const topic = { name, partitions: 1, replicationFactor: BROKER_COUNT, configs };

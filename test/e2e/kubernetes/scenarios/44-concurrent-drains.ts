@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { UNSYNCED } from "#contract/sync-default.ts";
 import { customResource } from "../../../harness/custom-resource.ts";
 import { type Context, figuresOf, PARTITIONS } from "../context.ts";
 import { GROUP, isPodReady, nodeOf } from "../kube.ts";
@@ -50,7 +51,8 @@ export async function run(context: Context): Promise<string> {
   const { kube } = context;
   await kube.makeNamespace(cluster.namespace);
   const storage = { size: "1Gi", deletionPolicy: "Delete" };
-  const spec = { replicas: BROKERS, brokersPerNode: BROKERS_PER_NODE, storage };
+  // The other scenarios sync by default. A clean stop must lose nothing without that.
+  const spec = { replicas: BROKERS, brokersPerNode: BROKERS_PER_NODE, storage, config: UNSYNCED };
   await kube.apply(customResource("Cluster", cluster, spec));
   try {
     await kube.condition("Cluster", cluster, { type: "Reconciled", limitMs: 240_000 });
