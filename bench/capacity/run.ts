@@ -1,5 +1,6 @@
 /* Starts and warms up the clusters, and measures the rounds that a result lacks. */
 import path from "node:path";
+import { UNSYNCED } from "#contract/sync-default.ts";
 import { say } from "../figures/context.ts";
 import { promptDeletion } from "../figures/topics.ts";
 import { alternate, untilUndisturbed } from "../measurement/rounds.ts";
@@ -35,7 +36,13 @@ const START: StartOptions = {
   javaOptions: ["-XX:ActiveProcessorCount=1"],
   // Otherwise the first cluster would compile its code, and the later ones would load it from the cache.
   env: { NODE_DISABLE_COMPILE_CACHE: "1" },
-  config: { ...promptDeletion, "log.retention.check.interval.ms": "10000", "group.initial.rebalance.delay.ms": "0" },
+  config: {
+    // The systems have different defaults, and share a cluster between their variants. A synced topic has a setting.
+    ...UNSYNCED,
+    ...promptDeletion,
+    "log.retention.check.interval.ms": "10000",
+    "group.initial.rebalance.delay.ms": "0",
+  },
 };
 /** Near the highest rate, queues take longer to reach their steady length. */
 const LEAD_IN_MS = { overload: 2000, search: 3000, confirmation: 3000, latency: 3000 } as const;

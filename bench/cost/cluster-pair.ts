@@ -1,5 +1,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { FLUSH_INTERVAL_KEY, UNSYNCED } from "#contract/sync-default.ts";
 import { ThreadClock } from "../../test/harness/measurement/machine.ts";
 import { summarise } from "../../test/harness/measurement/statistics.ts";
 import { canBePackaged } from "../../test/harness/systems/packaged.ts";
@@ -63,7 +64,10 @@ export class ClusterPair implements AsyncDisposable {
     writeFileSync(this.#slowdownFile(side), "0");
     const preload = JSON.stringify(path.join(import.meta.dirname, "slowdown.ts"));
     const env = { NODE_OPTIONS: `--import=${preload}`, TIDEMARK_BENCH_SLOWDOWN: this.#slowdownFile(side) };
-    const options = { ...load.options, isPackaged: canBePackaged(checkouts.base), ...(maySlowDown ? { env } : {}) };
+    // The two commits may have different defaults.
+    const config = { ...(load.isSynced ? { [FLUSH_INTERVAL_KEY]: "1" } : UNSYNCED), ...load.options?.config };
+    const isPackaged = canBePackaged(checkouts.base);
+    const options = { ...load.options, config, isPackaged, ...(maySlowDown ? { env } : {}) };
     const running = await tidemarkOf(checkouts[side]).start(path.join(directory, side), options);
     this.#started.defer(() => running.stop());
     const driver = this.#started.adopt(await load.start(running, "load"), (one) => one.close());

@@ -1,6 +1,7 @@
-/* One run of the counts: a cluster and the C baseline, each warm and with one request in flight. */
+/* One run of the counts: two clusters and the C baseline, each warm and with one request in flight. */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { UNSYNCED } from "#contract/sync-default.ts";
 import { root } from "../../test/harness/root.ts";
 import { compiled, compiledFloor, withFloor } from "../baselines/floor.ts";
 import { leadersOf } from "../../test/harness/protocol/log-ends.ts";
@@ -18,16 +19,17 @@ import {
   countSystemCalls,
   sumOf,
 } from "./counts.ts";
-import { BASELINE_BATCHES, type Driver, type LoadName, LOADS, Producers } from "./loads.ts";
+import { BASELINE_BATCHES, type CostLoad, type Driver, type LoadName, LOADS, Producers } from "./loads.ts";
 
 export const ROLES = ["leader", "follower", "C leader", "C follower", "all brokers"] as const;
 export type Role = (typeof ROLES)[number];
 export type RunCounts = Partial<Record<LoadName, Partial<Record<Role, Counts>>>>;
 
 /** In these loads every broker is both leader and follower. */
-const MIXES: readonly LoadName[] = ["mix", "mix-sessions"];
+const MIXES: readonly LoadName[] = ["mix", "mix-sessions", "synced-mix"];
+const REPLICATED: readonly LoadName[] = ["one-record", "one-batch", "synced-record", "synced-batch"];
 /** The mixes come last: their partitions would add background work to the other loads. */
-export const COUNTED_LOADS: readonly LoadName[] = ["one-record", "one-batch", "backlog-large", ...MIXES];
+export const COUNTED_LOADS: readonly LoadName[] = [...REPLICATED, "backlog-large", ...MIXES];
 
 const DIRECTORY = path.join(root, ".cache", "bench", `counts-${process.pid}`);
 const REQUESTS = 300;
@@ -76,7 +78,7 @@ async function countMix(running: Running, name: LoadName, hasCallgrind: boolean)
 async function countBrokers(running: Running, name: LoadName, hasCallgrind: boolean): Promise<Counts[]> {
   const driver = await LOADS[name].start(running, name);
   const [leader] = await leadersOf(running, name);
-  const followers = name in BASELINE_BATCHES ? running.brokers.filter(({ id }) => id !== leader!.id).slice(0, 1) : [];
+  const followers = REPLICATED.includes(name) ? running.brokers.filter(({ id }) => id !== leader!.id).slice(0, 1) : [];
   const send = (): Promise<number> => sendWindow(driver);
   const pids = [leader!, ...followers].map(({ pid }) => pid);
   return await countAll({ pids, directory: DIRECTORY, isNode: true, send }, hasCallgrind).finally(() => driver.close());
@@ -104,8 +106,10 @@ function writeLauncher(): string {
   return file;
 }
 
-/** With `hasCallgrind` it counts only instructions, for a single load: Callgrind stays slow once it has counted. */
-export async function countRun(loads: readonly LoadName[], { hasCallgrind = false } = {}): Promise<RunCounts> {
+async function countCluster(
+  loads: readonly LoadName[],
+  { config, hasCallgrind }: { config: Readonly<Record<string, string>>; hasCallgrind: boolean },
+): Promise<RunCounts> {
   mkdirSync(DIRECTORY, { recursive: true });
   const env = {
     ...countingEnvironment(DIRECTORY),
@@ -113,14 +117,10 @@ export async function countRun(loads: readonly LoadName[], { hasCallgrind = fals
       ? { TIDEMARK_BENCH_LAUNCHER: writeLauncher() }
       : { LD_PRELOAD: await compiled("bench/cost/counters.c", ["-shared", "-fPIC", "-fno-builtin"]) }),
   };
-  const running = await tidemarkSystem.start(path.join(DIRECTORY, "cluster"), {
-    env,
-    config: CONFIG,
-    isPackaged: true,
-  });
+  const running = await tidemarkSystem.start(path.join(DIRECTORY, "cluster"), { env, config, isPackaged: true });
   const result: RunCounts = {};
   try {
-    for (const name of COUNTED_LOADS.filter((load) => loads.includes(load))) {
+    for (const name of loads) {
       if (MIXES.includes(name)) {
         result[name] = { "all brokers": await countMix(running, name, hasCallgrind) };
         continue;
@@ -134,6 +134,18 @@ export async function countRun(loads: readonly LoadName[], { hasCallgrind = fals
   } finally {
     await running.stop();
     rmSync(DIRECTORY, { recursive: true, force: true });
+  }
+  return result;
+}
+
+/** With `hasCallgrind` it counts only instructions, for a single load: Callgrind stays slow once it has counted. */
+export async function countRun(loads: readonly LoadName[], { hasCallgrind = false } = {}): Promise<RunCounts> {
+  const selected = COUNTED_LOADS.filter((name) => loads.includes(name));
+  const result: RunCounts = {};
+  for (const [isSynced, names] of Map.groupBy(selected, (name) => (LOADS[name] as CostLoad).isSynced)) {
+    // The synced loads have no setting, so that they count the default.
+    const config = isSynced ? CONFIG : { ...CONFIG, ...UNSYNCED };
+    Object.assign(result, await countCluster(names, { config, hasCallgrind }));
   }
   return result;
 }

@@ -20,6 +20,8 @@ export interface Driver {
 export interface CostLoad {
   readonly description: string;
   readonly options?: StartOptions;
+  /** The brokers sync every record. Otherwise they turn syncing off, as the C baseline and the default of 0.7.0 do. */
+  readonly isSynced?: true;
   /** Creates the topic, and warms the brokers up. */
   start(running: Running, topic: string): Promise<Driver>;
 }
@@ -37,6 +39,8 @@ const LARGE: Batches = { count: 127, valueBytes: 1024 };
 const WARM_UP_REQUESTS = 12_000;
 /** Single records take so little disk space that the warm-up can last until TurboFan has compiled that code. */
 const WARM_UP_RECORDS = { alone: 30_000, pipelined: 96_000 };
+/** Each of these waits for an fsync. */
+const WARM_UP_SYNCED_REQUESTS = 3000;
 const FETCH_BYTES = 1024 * 1024;
 /** More than a leader keeps in memory, so that the fetches read the segment. */
 const BACKLOG_BYTES = 64 * 1024 * 1024;
@@ -200,6 +204,7 @@ async function catchingUp({ brokers }: Running, topic: string): Promise<Driver> 
 const UNBATCHED = { batches: RECORD, warmUp: RECORD, requests: 10 };
 const BATCHED = { batches: LARGE, warmUp: MEDIUM, partitions: 6, each: 1, inFlight: 5, requests: 2 };
 const ALONE = { partitions: 1, each: 1, inFlight: 1 };
+const SYNCED_ALONE = { ...ALONE, warmUpRequests: WARM_UP_SYNCED_REQUESTS };
 /** Every read takes the path of data that is older than ten minutes (docs/adr/0020). */
 const VERIFYING: StartOptions = { config: { "log.verify.all.reads.enable": "true" } };
 
@@ -226,12 +231,27 @@ export const LOADS = {
     description: "produce one 128 KiB batch at a time",
     start: producing({ ...ALONE, batches: LARGE, warmUp: MEDIUM, requests: 5 }),
   },
+  "synced-record": {
+    description: "produce one synced 1 KB record at a time",
+    isSynced: true,
+    start: producing({ ...UNBATCHED, ...SYNCED_ALONE }),
+  },
+  "synced-batch": {
+    description: "produce one synced 128 KiB batch at a time",
+    isSynced: true,
+    start: producing({ ...SYNCED_ALONE, batches: LARGE, warmUp: MEDIUM, requests: 5 }),
+  },
   mix: { description: "one record of the mix, as librdkafka sends it", start: mixing(LIBRDKAFKA) },
   "mix-sessions": { description: "one record of the mix, as the Java client sends it", start: mixing(JAVA_CLIENT) },
   "mix-tls": {
     description: "one record of the mix over TLS, as librdkafka sends it",
     options: { hasTls: true },
     start: mixing(LIBRDKAFKA),
+  },
+  "synced-mix": {
+    description: "one synced record of the mix, as the Java client sends it",
+    isSynced: true,
+    start: mixing(JAVA_CLIENT),
   },
   tail: { description: "10 consumers at the tail", start: tailing(10) },
   backlog: {

@@ -1,3 +1,4 @@
+import { UNSYNCED_TOPIC } from "../../test/harness/unsynced.ts";
 import { compiledFloor, withFloor } from "../baselines/floor.ts";
 import {
   describeCost,
@@ -20,7 +21,9 @@ async function ratiosOf(pair: Pair, runs: number, load: ProduceLoad): Promise<Ra
   const costs: (readonly [ProduceCost, ProduceCost])[] = [];
   for (let round = 0; round <= runs; round++) {
     const topic = `${load.topic}-${round}`;
-    const ours = await deletingAfter(pair, [topic], () => timedProduceToNewTopic(pair.running, { ...load, topic }));
+    // The C baseline does not sync.
+    const unsynced = { ...load, topic, config: UNSYNCED_TOPIC };
+    const ours = await deletingAfter(pair, [topic], () => timedProduceToNewTopic(pair.running, unsynced));
     const floor = await withFloor({ command }, (connection, pids) => timedProduce(connection, pids, load));
     say(`requests of ${load.records} KB: Tidemark ${describeCost(ours)}; C baseline ${describeCost(floor)}`);
     costs.push([ours, floor]);

@@ -4,6 +4,7 @@
  */
 import path from "node:path";
 import { Argument, Command, Option } from "commander";
+import { UNSYNCED } from "#contract/sync-default.ts";
 import { root } from "../../test/harness/root.ts";
 import { baseCheckout } from "../against/base-checkout.ts";
 import { say } from "../figures/context.ts";
@@ -48,7 +49,8 @@ async function measureRound(side: Side, scenario: Scenario, { fileSystem, second
   volume.mount(fileSystem);
   const bytesPerSecond = volume.limitRate(DISK_BYTES_PER_SECOND);
   if (scenario.dirtyBytesMax !== undefined) volume.limitDirtyPages(scenario.dirtyBytesMax);
-  const start = { isPackaged: true, restartsBrokers: false, config: scenario.config };
+  // The scenarios measure writes that the page cache has deferred. `make bench-synced` measures the others.
+  const start = { isPackaged: true, restartsBrokers: false, config: { ...UNSYNCED, ...scenario.config } };
   const running = await tidemarkOf(side.checkout).start(path.join(volume.mountPoint, "cluster"), start);
   try {
     const outcome = await runScenario(running, scenario, seconds * 1000);

@@ -12,6 +12,8 @@ export interface ProduceLoad {
   readonly records: number;
   readonly inFlight: number;
   readonly windowMs: number;
+  /** The settings of a new topic. */
+  readonly config?: Readonly<Record<string, string>>;
 }
 
 export interface ProduceCost {
@@ -45,8 +47,8 @@ export async function timedProduce(
 
 /** {@link timedProduce} at the leader of a new topic, which the caller must delete. */
 export async function timedProduceToNewTopic(running: Running, load: ProduceLoad): Promise<ProduceCost> {
-  const { topic } = load;
-  await makeTopic(running.brokers[0]!, { name: topic, partitions: 1 });
+  const { topic, config = {} } = load;
+  await makeTopic(running.brokers[0]!, { name: topic, partitions: 1, config });
   const [leader] = await leadersOf(running, topic);
   return withConnection(leader!, async (connection) => {
     await produceSurely(connection, { topic, partition: 0, batch: batchOf(1) });
