@@ -249,11 +249,11 @@ export class RunningBroker {
   }
 
   /** Services stop in reverse order, so connections are the first to be closed. */
-  #newServices({ backgroundSync, wal }: LogFolders): Services {
+  #newServices({ backgroundSync, syncDelays, wal }: LogFolders): Services {
     const { replicas, context, peers } = this;
     const { ports, metrics } = this.#base;
     const { clock, disk } = ports;
-    addSyncMetrics(metrics, () => backgroundSync.oldestAgeMs(clock.monotonic()));
+    addSyncMetrics(metrics, () => backgroundSync.oldestAgeMs(clock.monotonic()), syncDelays);
     const onCommitted = addWalMetrics(metrics, wal);
     const issuers = this.authentication?.issuers ?? null;
     const cleaner = this.#logCleaner();

@@ -30,6 +30,7 @@ export function newWriteAheadLog(
     limits,
     files: shared.files,
     diskWaits: shared.diskWaits,
+    syncDelays: shared.syncDelays,
     listing: new WalListing(checkpoint, stored?.files ?? []),
     newFileId: () => folder.wal.newFileId(),
     keepUnreplayed: async (fileId) => await setAside?.unreplayed.keep(fileId),

@@ -407,6 +407,10 @@ export class LogFolders implements LogStore {
     return this.#shared.diskWaits;
   }
 
+  get syncDelays(): SharedStorage["syncDelays"] {
+    return this.#shared.syncDelays;
+  }
+
   get backgroundSync(): BackgroundSync {
     return this.#shared.backgroundSync;
   }

@@ -15,6 +15,7 @@ import { OpenFiles } from "./files/open-files.ts";
 import { Quarantine } from "./repair/quarantine.ts";
 import type { WriteAheadLog } from "./wal/write-ahead-log.ts";
 import { BackgroundSync } from "./write/background-sync.ts";
+import { SyncDelays } from "./write/sync-delays.ts";
 import { TailBudget } from "./write/tail-budget.ts";
 
 const FILES_MAX = 1024;
@@ -48,6 +49,7 @@ export class SharedStorage {
   readonly backgroundSync = new BackgroundSync();
   /** The writes and fsyncs that commits await. A write in the event loop is not measured: it shows as a pause. */
   readonly diskWaits = new WaitMeter();
+  readonly syncDelays = new SyncDelays();
   /** The logs whose acknowledgements wait for an fsync of their segments. */
   awaitedSyncs = 0;
   /** Null outside a data directory. */

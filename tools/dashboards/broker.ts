@@ -386,6 +386,14 @@ const compaction = [
 
 const wal = [
   graph({
+    title: "Limited by syncing",
+    description: "Share of the time in which writes wait for slow or queued fsyncs. Runbook: tidemark-sync-limited.",
+    unit: "percentunit",
+    lines: [
+      { query: `sum by (pod) (rate(tidemark_sync_limited_seconds_total${b}[$__rate_interval]))`, legend: "{{pod}}" },
+    ],
+  }),
+  graph({
     title: "WAL commits per second",
     description: "Each commit is one write and fsync for all synced partitions.",
     unit: "cps",

@@ -87,7 +87,7 @@ function brokerMetrics(): Metrics {
   addDamageMetrics(metrics, { replicas: () => [], damageFoundCount: 0, logConflictCount: 0 }, repair);
   addOutageMetrics(metrics, { stalled: { count: 0 }, suspension: { count: 0 }, context: { produceTimeoutCount: 0 } });
   addSetAsideMetrics(metrics, { summary: null, failureCount: 0 });
-  addSyncMetrics(metrics, () => 0);
+  addSyncMetrics(metrics, () => 0, { limitedMs: 0 });
   addWalMetrics(metrics, { usage: null })({ sizeBytes: 1, durationMs: 1 });
   addWaitMetrics(metrics, { waits: new Map([[0 as BrokerId, 0]]), demotion: { reason: "Requested", sinceMs: 0 } });
   addScrubMetrics(metrics, { figures: { bytesRead: 0, verifiedAtMs: 0 }, nowMs: () => 0 });

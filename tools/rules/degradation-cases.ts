@@ -50,6 +50,28 @@ export const degradationCases: readonly Case[] = [
     labels: { ...managed, broker: "2" },
   },
   {
+    alert: "TidemarkSyncLimited",
+    series: {
+      [`tidemark_sync_limited_seconds_total{${broker}}`]: "0+54x16 864x10",
+      // Short bursts.
+      [`tidemark_sync_limited_seconds_total{${other}}`]: "0+12x26",
+    },
+    waitsAtMinute: 9,
+    firesAtMinute: 15,
+    clearAtMinute: 21,
+    labels: { ...cluster, pod: "log-broker-0" },
+  },
+  {
+    alert: "TidemarkSyncLimited",
+    series: {
+      [`tidemark_sync_limited_seconds_total{${broker}}`]: "0+54x20",
+      [`tidemark_broker_demoted{${broker},reason="SlowDisk"}`]: "_x17 1x3",
+    },
+    firesAtMinute: 15,
+    clearAtMinute: 19,
+    labels: { ...cluster, pod: "log-broker-0" },
+  },
+  {
     alert: "TidemarkUnsyncedDataOld",
     series: { [`tidemark_unsynced_age_seconds{${broker}}`]: "30+60x12 30x5" },
     waitsAtMinute: 9,

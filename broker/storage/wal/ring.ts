@@ -3,6 +3,7 @@ import type { Clock } from "#base/clock.ts";
 import { DONE } from "#base/empty.ts";
 import type { WaitMeter } from "#base/wait-meter.ts";
 import type { Disk, DiskFile } from "#ports/disk.ts";
+import type { SyncDelays } from "../write/sync-delays.ts";
 import { BLOCK_BYTES, CommitBuilder, type SegmentWrite, walFileName } from "./commit-format.ts";
 import { CommitQueue, type RingPlace, type RingWriter, type SealedCommit } from "./commit-queue.ts";
 import type { WalLimits } from "./wal-limits.ts";
@@ -22,6 +23,7 @@ function zeros(sizeBytes: number): Uint8Array {
 export interface RingHost {
   readonly clock: Clock;
   readonly diskWaits: WaitMeter;
+  readonly syncDelays: SyncDelays;
   readonly listing: WalListing;
   readonly limits: WalLimits;
   onCommitted(commit: { sizeBytes: number; durationMs: number }): void;
@@ -192,15 +194,17 @@ export class Ring {
   }
 
   async #run(): Promise<void> {
-    const { clock, diskWaits } = this.#host;
+    const { clock, diskWaits, syncDelays } = this.#host;
     try {
       do {
         // The writes of this turn of the event loop go along.
         if (this.#queue.sealedCount === 0) await new Promise<void>((resolve) => clock.soon(resolve));
         if (this.#isStopped) break;
         const commit = this.#queue.oldest();
+        const [startMs, queuedCommits, isCongested] = [clock.monotonic(), this.#queue.sealedCount, this.isCongested];
         if (this.#hasRoomFor(commit)) await diskWaits.measure(clock, this.#commit(commit));
         else await this.#awaitRoomFor(commit);
+        syncDelays.note({ startMs, endMs: clock.monotonic(), queuedCommits, isCongested });
       } while (!this.#isStopped && !this.#queue.isEmpty);
     } catch (error) {
       this.stop();

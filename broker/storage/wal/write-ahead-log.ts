@@ -5,6 +5,7 @@ import { isTidemarkError } from "#base/errors.ts";
 import type { WaitMeter } from "#base/wait-meter.ts";
 import { partitionOfFolder } from "../directory/checkpoint-format.ts";
 import { unlessFull } from "../files/unless-full.ts";
+import type { SyncDelays } from "../write/sync-delays.ts";
 import { BLOCK_BYTES } from "./commit-format.ts";
 import { PASS_START_FILL, syncMembers } from "./reclaim.ts";
 import { createRingFile, Ring } from "./ring.ts";
@@ -25,6 +26,7 @@ const CHECK_MS = 1000;
 export interface WalHost extends RecoveryHost {
   readonly clock: Clock;
   readonly diskWaits: WaitMeter;
+  readonly syncDelays: SyncDelays;
   readonly limits: WalLimits;
 }
 
@@ -206,7 +208,7 @@ export class WriteAheadLog implements LinkHost {
   }
 
   async #createRing(): Promise<Ring | undefined> {
-    const { disk, clock, diskWaits, listing, logger } = this.#host;
+    const { disk, clock, diskWaits, syncDelays, listing, logger } = this.#host;
     const { ringBytesMax, commitBytesMax, lapMsMax } = this.limits;
     // Elastic file systems report a size of 0.
     const volumeBytes = (await disk.space?.())?.sizeBytes || Number.POSITIVE_INFINITY;
@@ -226,6 +228,7 @@ export class WriteAheadLog implements LinkHost {
     const host = {
       clock,
       diskWaits,
+      syncDelays,
       listing,
       limits: this.limits,
       onStalled: () => this.#bypassRing(),

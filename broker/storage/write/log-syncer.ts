@@ -81,9 +81,12 @@ export class LogSyncer {
 
   async #awaited(sync: Promise<void>): Promise<void> {
     const { shared } = this.#log.folder;
+    const { clock } = this.#log;
+    const startMs = clock.monotonic();
     shared.awaitedSyncs++;
     try {
-      await shared.diskWaits.measure(this.#log.clock, sync);
+      await shared.diskWaits.measure(clock, sync);
+      shared.syncDelays.note({ startMs, endMs: clock.monotonic() });
     } finally {
       shared.awaitedSyncs--;
     }

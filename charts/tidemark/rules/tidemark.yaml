@@ -315,6 +315,18 @@ groups:
           summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: broker {{ $labels.broker }} delays commits, and is not demoted'
           description: 'Writes with acks=all are slow. The condition Degraded has the evidence, and says why the broker is not demoted.'
           runbook_url: RUNBOOKS/tidemark-broker-slow.md
+      - alert: TidemarkSyncLimited
+        # TidemarkBrokerDemoted reports a demoted broker, which delays no client.
+        expr: |-
+          sum by (namespace, tidemark_cluster, pod) (rate(tidemark_sync_limited_seconds_total[5m])) > 0.5
+            unless on (namespace, tidemark_cluster, pod) tidemark_broker_demoted
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: syncing limits {{ $labels.pod }}'
+          description: 'For {{ $value | humanizePercentage }} of the time, writes wait for slow or queued fsyncs. The volume is saturated or slow.'
+          runbook_url: RUNBOOKS/tidemark-sync-limited.md
       - alert: TidemarkUnsyncedDataOld
         expr: |-
           max by (namespace, tidemark_cluster, pod) (tidemark_unsynced_age_seconds) > 300
