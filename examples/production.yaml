@@ -1,7 +1,7 @@
 # Nine brokers on three nodes of four cores, in three zones: one broker uses about one core.
 # Needs `rbac.nodes: true` and `rbac.lostVolumes: true` in the chart's values, and a StorageClass `fast`.
 # Sized for 100 MB/s in large batches, two consumer groups and one day of retention: docs/how-to/sizing.md.
-# That estimate omits the cost of syncing, which this file turns on: confirm it with a load test.
+# That estimate omits the cost of syncing, which is on by default: confirm it with a load test.
 # Clients must use TLS and authenticate: see docs/how-to/security.md.
 apiVersion: tidemark.dev/v1alpha1
 kind: Cluster
@@ -49,8 +49,6 @@ spec:
           consumerByteRate: 50000000
   config:
     auto.create.topics.enable: false
-    # Every replica syncs a record before it is acknowledged: docs/how-to/sizing.md#cost-of-syncing.
-    log.flush.interval.messages: 1
     # Consumers that set client.rack read from a replica in their zone.
     replica.selector.class: org.apache.kafka.common.replica.RackAwareReplicaSelector
     # Throttle replication to new or recovering replicas to 50 MB/s per broker.

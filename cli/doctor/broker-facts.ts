@@ -1,11 +1,13 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError } from "#base/errors.ts";
+import type { ConfigSource } from "#contract/config-description.ts";
+import { FLUSH_MESSAGES_KEY } from "#contract/record-protection.ts";
 import { MIN_ISR_KEY } from "#contract/size-defaults.ts";
 import { describeConfigs } from "#protocol/apis/32-describe-configs.ts";
 import { describeLogDirs } from "#protocol/apis/35-describe-log-dirs.ts";
 import { resourceTypes } from "#protocol/resource-types.ts";
 import { AdminClient, type ClusterView } from "../../client/admin/admin-client.ts";
-import { configsOf } from "../../client/admin/config-requests.ts";
+import { type ConfigEntry, configsOf } from "../../client/admin/config-requests.ts";
 import { KafkaError } from "../../client/errors.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
 import { type Fact, Unknown } from "./check.ts";
@@ -16,7 +18,8 @@ export interface TopicFacts {
   /** The replicas of each partition. */
   readonly assignments: readonly (readonly number[])[];
   readonly minIsr: number;
-  readonly isSynced: boolean;
+  /** The sources of the settings that must all go before the topic is synced. Empty if it is synced. */
+  readonly unsyncedBy: readonly ConfigSource[];
   readonly allowsUncleanElection: boolean;
 }
 
@@ -44,9 +47,17 @@ interface Reading {
 }
 
 const TOPICS_PER_REQUEST = 500;
-const [FLUSH_KEY, UNCLEAN_KEY] = ["flush.messages", "unclean.leader.election.enable"];
+const UNCLEAN_KEY = "unclean.leader.election.enable";
 
 export const unknownBrokerFacts = (why: Unknown): BrokerFacts => ({ racks: why, topics: why, config: why, disks: why });
+
+/** The synonyms of a key are its settings in the order of precedence, down to the default. */
+function unsyncedByOf(configs: readonly ConfigEntry[]): ConfigSource[] {
+  const settings = configs.find(({ name }) => name === FLUSH_MESSAGES_KEY)?.synonyms ?? [];
+  if (settings.length === 0) throw new Unknown(`the brokers do not report ${FLUSH_MESSAGES_KEY}`);
+  const synced = settings.findIndex(({ value }) => Number(value) === 1);
+  return settings.slice(0, synced === -1 ? undefined : synced).map(({ source }) => source as ConfigSource);
+}
 
 async function topicsOf(client: AdminClient, { topics }: ClusterView): Promise<TopicFacts[]> {
   const names = [...topics.keys()].sort();
@@ -55,9 +66,9 @@ async function topicsOf(client: AdminClient, { topics }: ClusterView): Promise<T
     const resources = names.slice(from, from + TOPICS_PER_REQUEST).map((resourceName) => ({
       resourceType: resourceTypes.topic,
       resourceName,
-      configurationKeys: [MIN_ISR_KEY, FLUSH_KEY, UNCLEAN_KEY],
+      configurationKeys: [MIN_ISR_KEY, FLUSH_MESSAGES_KEY, UNCLEAN_KEY],
     }));
-    const request = { resources, includeSynonyms: false, includeDocumentation: false };
+    const request = { resources, includeSynonyms: true, includeDocumentation: false };
     const { results } = await client.requestUnchecked(describeConfigs, request);
     for (const { resourceName: name, errorCode, configs } of results) {
       // It was deleted after the metadata was read.
@@ -68,7 +79,7 @@ async function topicsOf(client: AdminClient, { topics }: ClusterView): Promise<T
         name,
         assignments: (topics.get(name) ?? []).map(({ replicas }) => replicas),
         minIsr: Number(config.get(MIN_ISR_KEY)),
-        isSynced: config.get(FLUSH_KEY) === "1",
+        unsyncedBy: unsyncedByOf(configs),
         allowsUncleanElection: config.get(UNCLEAN_KEY) === "true",
       });
     }

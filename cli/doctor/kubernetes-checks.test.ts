@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
 import { parseAllDocuments } from "yaml";
+import { configSources } from "#contract/config-description.ts";
 import type { ClusterResource, TopicResource } from "../../operator/specs/custom-resources.ts";
 import { type BrokerFacts, type TopicFacts, unknownBrokerFacts } from "./broker-facts.ts";
 import { resultsOf, Unknown } from "./check.ts";
@@ -77,7 +78,7 @@ async function reportWith(changes: Changes): Promise<Report> {
     name: "orders",
     assignments: [Array.from({ length: ORDERS.spec.replicationFactor! }, (_, index) => index * brokersPerNode)],
     minIsr: Number(ORDERS.spec.config?.["min.insync.replicas"]),
-    isSynced: config.get("log.flush.interval.messages") === "1",
+    unsyncedBy: [],
     allowsUncleanElection: false,
   };
   const facts = {
@@ -105,6 +106,7 @@ test("examples/production.yaml passes every check once it has a backup", async (
 const storage = (fields: object): Changes => ({ spec: { storage: { ...EXAMPLE.spec.storage, ...fields } } });
 const tenant = (clusterRef: object) => ({ metadata: { namespace: "billing", name: "t" }, spec: { clusterRef } });
 const DELETABLE = { "billing/topics": [tenant({ namespace: "kafka", name: "production" })] };
+const UNSYNCED = { unsyncedBy: [configSources.topic] };
 
 test.each<[string, Changes, string]>([
   ["a degraded cluster", { conditions: { Degraded: "True", Reconciled: "False" } }, "health failed"],
@@ -124,12 +126,13 @@ test.each<[string, Changes, string]>([
   ["unknown racks", { conditions: { RacksKnown: "False" } }, "zones failed"],
   ["replicas on one node", { conditions: { ReplicasSpread: "False" } }, "zones failed"],
   ["a topic from before the racks", { topic: { assignments: [[0, 1, 3]] } }, "zones failed"],
-  ["no follower fetching, and no syncing in three zones", { spec: { config: {} } }, "follower-fetching warning"],
-  ["no syncing in one zone", { topic: { assignments: [[0, 1, 2]], isSynced: false } }, "zones failed, syncing failed"],
-  ["no syncing in unknown zones", { spec: { rack: undefined, config: {} } }, "zones warning, syncing warning"],
+  ["no follower fetching", { spec: { config: {} } }, "follower-fetching warning"],
+  ["no syncing in three zones", { topic: UNSYNCED }, "syncing warning"],
+  ["no syncing in one zone", { topic: { assignments: [[0, 1, 2]], ...UNSYNCED } }, "zones failed, syncing failed"],
+  ["no syncing in unknown zones", { spec: { rack: undefined }, topic: UNSYNCED }, "zones warning, syncing warning"],
   [
     "no syncing in racks that are nodes",
-    { spec: { rack: { topologyKey: "kubernetes.io/hostname" }, config: {} } },
+    { spec: { rack: { topologyKey: "kubernetes.io/hostname" } }, topic: UNSYNCED },
     "zones warning, syncing warning",
   ],
   [
@@ -169,6 +172,27 @@ test.each<[string, Changes, string]>([
   expect(notPassed(report)).toBe(expected);
   const isComplete = (finding: object): boolean => Object.values(finding).every((text) => /^[^\n]+$/.test(text));
   expect(report.checks.flatMap(({ findings }) => findings).filter((one) => !isComplete(one))).toEqual([]);
+});
+
+const syncingWith = async (changes: Changes) =>
+  (await reportWith(changes)).checks.find(({ name }) => name === "syncing");
+
+test("each setting that keeps a topic unsynced gets its own fix", async () => {
+  const { topic, dynamicDefaultBroker, staticBroker, default: old } = configSources;
+  const check = await syncingWith({ topic: { unsyncedBy: [topic, dynamicDefaultBroker, staticBroker, old] } });
+  expect(check?.findings.map(({ fix }) => fix)).toEqual([
+    expect.stringMatching(/the Topic's spec\.config.*configs unset --topic NAME flush\.messages`/),
+    expect.stringContaining("configs unset --broker all log.flush.interval.messages`"),
+    "Remove log.flush.interval.messages from the Cluster's spec.config.",
+    expect.stringMatching(/^Upgrade or remove .*configs set --broker all log\.flush\.interval\.messages=1`/),
+  ]);
+});
+
+test("an unsynced topic is named also while the zone of one of its brokers is unknown", async () => {
+  expect(await syncingWith({ topic: UNSYNCED, brokers: { racks: new Map([[0, "a"]]) } })).toMatchObject({
+    findings: [{ severity: "warning", message: expect.stringContaining("in orders: the topic sets") }],
+    notChecked: "the zone of broker 3 is unknown while it is down",
+  });
 });
 
 const passed = ({ checks }: Report): string[] =>

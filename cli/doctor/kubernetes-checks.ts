@@ -8,7 +8,8 @@ import { BACKUP_FAILS, CERTIFICATE_FAILS, disk, minIsr, NO_BACKUP, REDUCED_REDUN
 import { type Checks, type Findings, failed, known, Unknown, warning } from "./check.ts";
 import { currentCondition, expectTrue, findingOf, isReported, rejectStatus } from "./conditions.ts";
 import type { KubernetesFacts } from "./kubernetes-facts.ts";
-import { followerFetching, spareBroker, syncing, zones } from "./placement-checks.ts";
+import { followerFetching, spareBroker, zones } from "./placement-checks.ts";
+import { kubernetesSyncing } from "./syncing-checks.ts";
 
 const WITHOUT_OPERATOR = `Without an active operator, ${CONTROLLER_OUTAGE_EFFECT}.`;
 
@@ -165,7 +166,7 @@ export const KUBERNETES_CHECKS: Checks<KubernetesFacts> = {
   zones,
   "follower-fetching": followerFetching,
   "min-isr": (facts) => minIsr(facts, facts.cluster.spec.replicas),
-  syncing,
+  syncing: kubernetesSyncing,
   security,
   certificates,
   backup,

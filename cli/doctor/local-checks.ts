@@ -16,10 +16,10 @@ import {
   minIsr,
   NO_BACKUP,
   REDUCED_REDUNDANCY,
-  topicNames,
 } from "./broker-checks.ts";
 import { type Checks, type Findings, failed, known, Unknown, warning } from "./check.ts";
 import type { LocalFacts } from "./local-facts.ts";
+import { localSyncing } from "./syncing-checks.ts";
 
 const SEE_STATUS = "Run `tidemark status` for the cause and the next step.";
 /** The threshold of the alert TidemarkCertificateEnds. `tidemark up` renews a certificate before that. */
@@ -66,18 +66,6 @@ function* spareBroker({ data, status, brokerCount }: LocalFacts): Findings {
   if (healing === undefined) throw new Unknown("the controller does not report whether healing is on");
   if (healing.afterMs === null) yield healingIsOff(`Run \`tidemark configs set --broker all ${HEALING_SETTING}\`.`);
   return `${brokerCount} brokers for at most ${factor} replicas.`;
-}
-
-function* syncing({ topics }: LocalFacts): Findings {
-  const unsynced = known(topics).filter(({ isSynced }) => !isSynced);
-  if (unsynced.length > 0) {
-    yield failed(
-      `Records are acknowledged before they are synced in ${topicNames(unsynced)}.`,
-      "All replicas are on this machine, so a power loss can lose acknowledged records.",
-      "Run `tidemark configs set --broker all log.flush.interval.messages=1`, and unset flush.messages on topics.",
-    );
-  }
-  return known(topics).length === 0 ? "There are no topics yet." : "Every topic is synced.";
 }
 
 function* security({ data, identity, certificate }: LocalFacts): Findings {
@@ -130,7 +118,7 @@ export const LOCAL_CHECKS: Checks<LocalFacts> = {
   health,
   "spare-broker": spareBroker,
   "min-isr": (facts) => minIsr(facts, facts.brokerCount),
-  syncing,
+  syncing: localSyncing,
   security,
   certificates,
   backup,

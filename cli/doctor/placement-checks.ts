@@ -16,7 +16,7 @@ const racksAreZones = ({ cluster: { spec } }: KubernetesFacts): boolean =>
   spec.rack !== undefined && spec.rack.topologyKey !== "kubernetes.io/hostname";
 
 /** Null if the racks are not zones. */
-function zonesOf(facts: KubernetesFacts, brokers?: readonly number[]): Set<string> | null {
+export function zonesOf(facts: KubernetesFacts, brokers?: readonly number[]): Set<string> | null {
   if (!racksAreZones(facts)) return null;
   const byBroker = known(facts.racks);
   const down = brokers?.find((broker) => !byBroker.has(broker));
@@ -89,19 +89,4 @@ export function* followerFetching(facts: KubernetesFacts): Findings {
     );
   }
   return "Consumers that set client.rack fetch from their own zone.";
-}
-
-export function* syncing(facts: KubernetesFacts): Findings {
-  const exposed = known(facts.topics).filter(
-    ({ isSynced, assignments }) => !isSynced && assignments.some((one) => (zonesOf(facts, one)?.size ?? 0) < 2),
-  );
-  if (exposed.length > 0) {
-    const hasZones = racksAreZones(facts);
-    yield (hasZones ? failed : warning)(
-      `Records are acknowledged before they are synced in ${topicNames(exposed)}.`,
-      `The replicas ${hasZones ? "are" : "may be"} in one zone, where a power loss can lose acknowledged records.`,
-      "Set log.flush.interval.messages: 1 in spec.config, or flush.messages: 1 on the topics.",
-    );
-  }
-  return "Every topic is synced, or has replicas in several zones.";
 }

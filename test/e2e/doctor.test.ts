@@ -3,7 +3,7 @@ import path from "node:path";
 import { afterAll, expect, test } from "@jest/globals";
 import { until } from "#testing/until.ts";
 import { readBrokerFacts } from "../../cli/doctor/broker-facts.ts";
-import { Unknown } from "../../cli/doctor/check.ts";
+import { type Finding, Unknown } from "../../cli/doctor/check.ts";
 import type { Report } from "../../cli/doctor/report.ts";
 import { LiveSite } from "../harness/live-site.ts";
 
@@ -20,6 +20,11 @@ async function resultsAt(site: LiveSite, ...args: string[]): Promise<Record<stri
   return { ...results, disk: results["disk"] === "notChecked" ? "notChecked" : "checked" };
 }
 
+async function syncingAt(site: LiveSite): Promise<readonly Finding[]> {
+  const { checks } = JSON.parse((await site.told("doctor", "--json")).out) as Report;
+  return checks.find(({ name }) => name === "syncing")!.findings;
+}
+
 test("a cluster that is not running is an error", async () => {
   const { code, out, err } = await plain.told("doctor");
   expect({ code, out }).toEqual({ code: 1, out: "" });
@@ -33,9 +38,20 @@ test("a single broker gets findings, and no advice for Kubernetes", async () => 
   expect(code).toBe(3);
   expect(out).toMatch(/^passed +health /);
   expect(out).toMatch(/\nFAILED +min-isr .*\n +One failed broker would take orders offline .*\n +Fix: Scale to 3 /);
-  expect(out).toMatch(/\nFAILED +syncing .*\nwarning +security .*\nFAILED +backup /s);
+  expect(out).toMatch(/\npassed +syncing .*\nwarning +security .*\nFAILED +backup /s);
   expect(out).toContain(`tidemark up --data ${plain.folder} --secure`);
   expect(out).not.toMatch(/spec\.|kube|chart|operator|\bpod|\bnode|zone|not checked {2}/i);
+
+  // The topic's setting overrides the cluster's, so both must go.
+  await plain.told("configs", "set", "--topic", "orders", "flush.messages=10000");
+  await plain.told("configs", "set", "--broker", "all", "log.flush.interval.messages=500");
+  await until(async () => (await syncingAt(plain)).length === 2);
+  expect(await syncingAt(plain)).toMatchObject([
+    { severity: "failed", message: expect.stringContaining(" in orders: the topic sets flush.messages") },
+    { severity: "failed", fix: expect.stringContaining("configs unset --broker all") },
+  ]);
+  await plain.told("configs", "set", "--topic", "orders", "flush.messages=1");
+  await until(async () => (await syncingAt(plain)).length === 0);
 
   // An authorizer hides topics from the anonymous user of a listener without authentication.
   const reading = { deadline: new AbortController().signal, topicCount: 99, hasAuthorizer: true };
@@ -47,9 +63,6 @@ test("a secured cluster with a backup passes, but not for a user without ACLs, o
   const store = path.join(prepared.folder, "store");
   await prepared.started("--brokers", "4", "--secure", "--store", store, "--backup", "--no-restart");
   await prepared.produce("orders", ["a:1"]);
-  expect(await prepared.told("configs", "set", "--broker", "all", "log.flush.interval.messages=1")).toMatchObject({
-    code: 0,
-  });
   await until(async () => Boolean((await prepared.status()).backup?.progress?.window) && (await prepared.isWhole()));
   const results = await resultsAt(prepared);
   expect(Object.entries(results).filter(([, result]) => result !== "passed")).toEqual([["disk", "checked"]]);
