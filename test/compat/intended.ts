@@ -5,6 +5,11 @@ import type { Intended } from "./surface.ts";
  * name; `reason` says why the change benefits users of the old behaviour. An outdated entry also fails.
  */
 export const intended: readonly Intended[] = [
+  ...["broker config log.flush.interval.messages", "topic config flush.messages"].map((key) => ({
+    name: `${key} default`,
+    what: "was 9223372036854775807, is 1",
+    reason: "A power loss on all replicas lost acknowledged records.",
+  })),
   {
     name: "broker config log.comparison.loss.timeout.ms default",
     what: "was 300000, is -1",
@@ -22,6 +27,11 @@ export interface Corrected {
 }
 
 export const corrected: readonly Corrected[] = [
+  {
+    title: "Every record is synced to disk before it is acknowledged",
+    reason: "A power loss on all replicas lost acknowledged records.",
+    test: "controller/machine/scenarios.test.ts",
+  },
   {
     title: "The npm package and a clone need Node 26 or later",
     reason: "Older versions ran brokers without sendfile and syncfs, or downloaded another Node at run time.",
