@@ -10,7 +10,7 @@ test.each([
   ["the Cluster's file", settingsOf({ file: UNSYNCED }), /spec\.config\. Then restart/],
   ["a start by 0.7.0, which stores no settings", undefined, /spec\.config\. Then restart/],
   ["a variable", settingsOf({ file: UNSYNCED, variables: UNSYNCED }), /without that variable/],
-  ["--temporary", settingsOf({}), /without --temporary/],
+  ["--temporary", settingsOf({}), /lasting cluster/],
 ])("the fix fits a static setting from %s", (_, settings, fix) => {
   const topics = [{ name: "orders", unsyncedBy: [configSources.staticBroker] }];
   const findings = [...localSyncing({ topics, identity: { settings } } as unknown as LocalFacts)];

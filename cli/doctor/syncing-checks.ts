@@ -52,7 +52,7 @@ const IN_VARIABLE: Cause = {
   text: "KAFKA_LOG_FLUSH_INTERVAL_MESSAGES is above 1",
   fix: "Restart the container without that variable.",
 };
-const TEMPORARY: Cause = { text: "the cluster is temporary", fix: "Start a cluster without --temporary." };
+const TEMPORARY: Cause = { text: "the cluster is temporary", fix: "Start a lasting cluster with `tidemark up`." };
 /** The brokers report the same for a cluster of 0.7.0, and for one with a single such broker. */
 const OLD_BROKER: Cause = {
   text: "a broker runs 0.7.0, or did before it stopped",
