@@ -3,7 +3,7 @@ import { parseArgs } from "node:util";
 import { inParallel } from "./pool.ts";
 import { findInjectedBug, type SearchResult } from "./plants.ts";
 import { injectedBugs } from "./plants/plants.ts";
-import { damagedWalSeeds, type KnownSeed, seeds, tieredSeeds } from "./seeds.ts";
+import { knownSeedsOf } from "./seeds.ts";
 import { jobsOf, Tally } from "./tally.ts";
 
 /*
@@ -36,39 +36,24 @@ const SHARES = [
   ["dead-letters+outages", 0.01],
   ["wal", 0.03],
   ["wal+damage", 0.05],
+  ["upgrades", 0.05],
 ] as const;
-
-const KNOWN_SEEDS: Readonly<Record<string, readonly KnownSeed[]>> = {
-  tiering: tieredSeeds,
-  "wal+damage": damagedWalSeeds,
-  // A few fresh seeds may lack the events that the checks of coverage require.
-  healing: [{ seed: 8, story: "a broker that never returns" }],
-  "healing+damage": [{ seed: 1, story: "healing moves" }],
-  schemas: [{ seed: 2, story: "a rewritten registry" }],
-  wal: [{ seed: 56, story: "torn logs, and a torn commit" }],
-  "small-thresholds": [
-    { seed: 4, story: "transactions and groups" },
-    { seed: 5, story: "deleted topics" },
-    { seed: 8, story: "compaction" },
-  ],
-};
 
 async function main(): Promise<void> {
   const { values, positionals } = parseArgs({ options: { "no-plants": { type: "boolean" } }, allowPositionals: true });
   const [wanted = 2000, first = 1] = positionals.map(Number);
   const tally = new Tally("ordinary");
   const forms = SHARES.map(([form, share]) => ({ form, own: new Tally(form), count: Math.ceil(wanted * share) }));
-  const ordinary = seeds.filter(({ isDense }) => isDense !== true);
   // The further forms share the cores, because each child has to optimize the code again.
   const minChildren = Math.ceil(availableParallelism() / forms.length);
   const jobs: (() => Promise<unknown>)[] = [
-    ...jobsOf(tally, { known: ordinary, first, count: wanted, args: [] }),
+    ...jobsOf(tally, { known: knownSeedsOf([]), first, count: wanted, args: [] }),
     ...forms.flatMap(({ form, own, count }) => {
       const args = form.split("+").flatMap((mode) => ["--with", mode]);
-      return jobsOf(own, { known: KNOWN_SEEDS[form] ?? [], first, count, args, minChildren });
+      return jobsOf(own, { known: knownSeedsOf(form.split("+")), first, count, args, minChildren });
     }),
   ];
-  const dense = seeds.filter(({ isDense }) => isDense === true).map(({ seed }) => seed);
+  const dense = knownSeedsOf(["damage"]).map(({ seed }) => seed);
   jobs.push(() => tally.run(dense, { form: ["--with", "damage"], output: "--quiet" }));
   // The plants are short jobs, which keep all cores busy while the last seeds run.
   const findings: SearchResult[] = [];

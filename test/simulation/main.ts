@@ -2,9 +2,10 @@ import { parseArgs } from "node:util";
 import { isDamageFocus } from "./damage/damage-plan.ts";
 import { counterNames, noCounts } from "./oracle/facts.ts";
 import { describeLostRecords, lossCauses, noLostRecords } from "./oracle/ledger.ts";
-import type { RunForm } from "./plan.ts";
+import type { RunForm, Syncing } from "./plan.ts";
 import { replaceModule } from "./replace-module.ts";
 import type { RunResult } from "./run.ts";
+import { knownSeedsOf } from "./seeds.ts";
 import { describeThresholds, lowerThresholds, takeThresholdCounts } from "./thresholds/lowering.ts";
 
 /*
@@ -16,6 +17,8 @@ import { describeThresholds, lowerThresholds, takeThresholdCounts } from "./thre
  * brokers down repeatedly, and `--with healing` loses some for good. `--with schemas` adds the schema registry,
  * `--with mirror` a mirrored topic, and `--with wal` a small write-ahead log and power losses.
  * `--with dead-letters` adds a share group with a dead-letter topic.
+ * `--with synced` leaves syncing at its default in every seed, and `--with unsynced` turns it off in the brokers.
+ * `--with upgrades` rolls brokers back and forth, which ends and starts that default.
  * Repeat the option to combine modes.
  * `--with degradation` has one lasting fault instead of random faults, and cannot be combined.
  * `--with small-thresholds` lowers the sizes at which the product changes its behaviour.
@@ -56,6 +59,12 @@ function verdict({ seed, violation, bugs, misbehaviours }: RunResult): string | 
   return misbehaviours.length > 0 ? `seed ${seed}: ${misbehaviours[0]}` : null;
 }
 
+/** Most plants need the losses of unsynced records, so a plant has the default only if it needs that. */
+function syncingOf(needs: readonly string[], { hasPlant }: { readonly hasPlant: boolean }): Syncing | undefined {
+  if (needs.includes("synced") || needs.includes("upgrades")) return "default";
+  return hasPlant || needs.includes("unsynced") || needs.includes("synced-input") ? "brokers-off" : undefined;
+}
+
 /** A plant runs without the disk faults and late delivery that it does not need, so that they cannot pass for it. */
 function formOf(needs: readonly string[], { hasPlant }: { readonly hasPlant: boolean }): RunForm {
   const isBackedUp = needs.includes("backup");
@@ -66,6 +75,7 @@ function formOf(needs: readonly string[], { hasPlant }: { readonly hasPlant: boo
   const hasMirror = needs.includes("mirror");
   const hasWal = needs.includes("wal");
   const hasDeadLetters = needs.includes("dead-letters");
+  const hasUpgrades = needs.includes("upgrades");
   const isOrdinary = ![
     hasPlant,
     isTiered,
@@ -75,6 +85,7 @@ function formOf(needs: readonly string[], { hasPlant }: { readonly hasPlant: boo
     hasMirror,
     hasWal,
     hasDeadLetters,
+    hasUpgrades,
   ].includes(true);
   const damageFocus = needs.find(isDamageFocus);
   return {
@@ -88,6 +99,8 @@ function formOf(needs: readonly string[], { hasPlant }: { readonly hasPlant: boo
     hasMirror,
     hasWal,
     hasDeadLetters,
+    hasUpgrades,
+    syncing: syncingOf(needs, { hasPlant }),
     hasDegradation: needs.includes("degradation"),
     hasBurst: needs.includes("burst"),
     hasDelayedAcks: needs.includes("delayed-acks"),
@@ -101,27 +114,30 @@ function rejectUsage(problem: string): void {
   process.exitCode = 2;
 }
 
+function replaceModulesFor(needs: readonly string[]): void {
+  const replace = (file: string, name: string): void => replaceModule(file, new URL(name, import.meta.url));
+  if (needs.includes("mirror")) replace("broker/replication/producers/producer-limit.ts", "./world/few-producers.ts");
+  if (needs.includes("upgrades")) replace("common/contract/abilities.ts", "./world/old-abilities.ts");
+}
+
 async function main(): Promise<void> {
   replaceModule("broker/transactions/transaction-state.ts", new URL("./world/worn-ids.ts", import.meta.url));
   const injected = values.plant === undefined ? null : (await import("./plants/hook.ts")).injectBug(values.plant);
   const needs = values.with ?? [injected?.needs ?? []].flat();
   const hasSmallThresholds = needs.includes("small-thresholds");
   if (hasSmallThresholds) lowerThresholds();
-  if (needs.includes("mirror")) {
-    replaceModule(
-      "broker/replication/producers/producer-limit.ts",
-      new URL("./world/few-producers.ts", import.meta.url),
-    );
-  }
+  replaceModulesFor(needs);
   const { MODES, TRAITS, traitsOf } = await import("./plan.ts");
   const known: readonly string[] = [...MODES, ...TRAITS];
   const unknown = needs.find((kind) => !known.includes(kind));
   if (unknown !== undefined)
     return rejectUsage(`unknown value "${unknown}" for --with; use one of: ${known.join(", ")}`);
   const exclusive = needs.find((kind) => kind === "degradation" || kind === "burst");
-  if (exclusive !== undefined && needs.length > 1) return rejectUsage(`--with ${exclusive} cannot be combined`);
+  const isCombined = needs.filter((kind) => kind !== "synced" && kind !== "unsynced").length > 1;
+  if (exclusive !== undefined && isCombined) return rejectUsage(`--with ${exclusive} cannot be combined`);
   const form = formOf(needs, { hasPlant: injected !== null });
   const wanted = needs.filter((kind) => MODES.every((mode) => mode !== kind));
+  const recorded = new Set(knownSeedsOf(needs).map(({ seed }) => seed));
   const { runSeed } = await import("./run-seed.ts");
   const seeds = values.seed
     .split(",")
@@ -136,6 +152,7 @@ async function main(): Promise<void> {
     const result = await runSeed(seed, {
       trace: values.trace ? print : null,
       ...form,
+      syncing: form.syncing ?? (recorded.has(seed) ? "brokers-off" : undefined),
       toleratesBugs: values.plant !== undefined,
     });
     count++;

@@ -25,8 +25,10 @@ import { Reassignments } from "./reassignments.ts";
 import { SimulatedSchemas } from "./schemas/simulated-schemas.ts";
 import { seedsWithoutLateDelivery } from "./seeds.ts";
 import { SimulatedSharers } from "./sharers.ts";
+import { withSyncing } from "./syncing-plan.ts";
 import { SimulatedTiering } from "./tiering/simulated-tiering.ts";
 import { TopicChanges } from "./topic-changes.ts";
+import { Upgrades } from "./upgrades.ts";
 import { burstRunPlanOf } from "./wal/burst.ts";
 import { PowerLosses } from "./wal/power-losses.ts";
 import { setWalLimits } from "./wal/wal-plan.ts";
@@ -115,9 +117,11 @@ export class Run {
   readonly #mirror: SimulatedMirror | null;
   /** Null: no power loss aims at a write-ahead log. */
   readonly #powerLosses: PowerLosses | null;
+  /** Null: every broker has this version. */
+  readonly #upgrades: Upgrades | null;
   /** Null: what a closed connection has not delivered is lost. */
   readonly #lateDelivery: LateDelivery | null;
-  /** False in half of the runs with outages, healing or a write-ahead log, which then have only their own faults. */
+  /** False in half of the runs whose mode has faults of its own, which then have only those. */
   readonly #hasFaults: boolean;
   readonly #plan: RunPlan;
   readonly #least: typeof ORDINARY;
@@ -126,10 +130,11 @@ export class Run {
   constructor(seed: number, options: RunOptions) {
     this.#seed = seed;
     const random = new SeededRandom(seed, "run");
-    this.#plan = runPlanOf(seed, random, options);
+    this.#plan = withSyncing(runPlanOf(seed, random, options), options, random.split("syncing"));
     setWalLimits(this.#plan.wal);
-    const hasOwnFaults =
-      this.#plan.degradation !== undefined || [options.hasOutages, options.hasHealing, options.hasWal].includes(true);
+    const { hasOutages, hasHealing, hasWal, hasUpgrades } = options;
+    const ownFaults = [this.#plan.degradation !== undefined, hasOutages, hasHealing, hasWal, hasUpgrades];
+    const hasOwnFaults = ownFaults.includes(true);
     const isShort = options.isTiered || [options.hasSchemas, options.hasMirror, options.hasDeadLetters].includes(true);
     this.#least = options.damage === "dense" || hasOwnFaults ? DENSE : isShort ? TIERED : ORDINARY;
     const scheduler = new Scheduler(random.split("scheduler"));
@@ -173,6 +178,7 @@ export class Run {
     const ofOutages = { client: this.#client, variant: this.#plan.outageVariant };
     this.#outages = options.hasOutages ? new Outages(this.#cluster, ofOutages, random.split("outages")) : null;
     this.#powerLosses = this.#plan.wal && new PowerLosses(this.#cluster, this.#plan.wal, random.split("power losses"));
+    this.#upgrades = hasUpgrades ? new Upgrades(this.#cluster, random.split("upgrades")) : null;
     this.#hasFaults = !hasOwnFaults || random.split("other faults").chance(0.5);
     this.#lateDelivery = this.#newLateDelivery(options, random.split("late delivery"));
     const { damage, tiering, healing, mirror, cluster } = this.#plan;
@@ -248,6 +254,7 @@ export class Run {
       this.#lateDelivery?.start();
       this.#outages?.start();
       this.#powerLosses?.start();
+      this.#upgrades?.start();
       this.#healing?.start();
       this.#damage?.start();
       this.#tiering?.start(this.#plan.workload.topics[0] as TopicPlan);
@@ -294,6 +301,7 @@ export class Run {
     this.#backup?.stop();
     this.#outages?.stop();
     this.#powerLosses?.stop();
+    this.#upgrades?.stop();
     this.#lateDelivery?.stop();
     this.#faults.stop();
     this.#demotions.stop();

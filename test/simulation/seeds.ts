@@ -9,7 +9,7 @@ export interface KnownSeed {
  * does, so that a seed is a reminder to look there, and the smallest test beside the code holds the rule.
  * `isDense`: the seed runs `--with damage`.
  */
-export const seeds: readonly KnownSeed[] = [
+const seeds: readonly KnownSeed[] = [
   { seed: 1, story: "a silent follower was removed from the ISR and added again every few milliseconds" },
   { seed: 6, story: "an announcement that came during recovery made a broker register before it knew its logs" },
   { seed: 32, story: "a broker kept dialling the address of a controller that was gone for good" },
@@ -75,13 +75,35 @@ export const seeds: readonly KnownSeed[] = [
 export const seedsWithoutLateDelivery: ReadonlySet<number> = new Set([9, 306, 20753, 23872, 31252, 31286, 50147]);
 
 /** The same as `seeds`, for runs `--with tiering`. */
-export const tieredSeeds: readonly KnownSeed[] = [
+const tieredSeeds: readonly KnownSeed[] = [
   { seed: 16, story: "an ELR member could lead without the records that the leader had taken from the store" },
   { seed: 34, story: "a manifest named a remote segment that never existed, after retention overtook the uploads" },
 ];
 
 /** The same as `seeds`, for runs `--with wal --with damage`. */
-export const damagedWalSeeds: readonly KnownSeed[] = [
+const damagedWalSeeds: readonly KnownSeed[] = [
   { seed: 5162, story: "repair ignored a follower's pending copy, which had the last intact copy of a record" },
   { seed: 5244, story: "a log was not extended with the first batch of an epoch, although two replicas had it" },
 ];
+
+/** By the values of `--with`, in alphabetical order. */
+const KNOWN_SEEDS: Readonly<Record<string, readonly KnownSeed[]>> = {
+  "": seeds.filter(({ isDense }) => isDense !== true),
+  damage: seeds.filter(({ isDense }) => isDense === true),
+  tiering: tieredSeeds,
+  "damage+wal": damagedWalSeeds,
+  // A few fresh seeds may lack the events that the checks of coverage require.
+  healing: [{ seed: 8, story: "a broker that never returns" }],
+  "damage+healing": [{ seed: 1, story: "healing moves" }],
+  schemas: [{ seed: 2, story: "a rewritten registry" }],
+  wal: [{ seed: 56, story: "torn logs, and a torn commit" }],
+  "small-thresholds": [
+    { seed: 4, story: "transactions and groups" },
+    { seed: 5, story: "deleted topics" },
+    { seed: 8, story: "compaction" },
+  ],
+};
+
+/** They run as they were recorded, with syncing turned off in the brokers' configuration. */
+export const knownSeedsOf = (modes: readonly string[]): readonly KnownSeed[] =>
+  KNOWN_SEEDS[modes.toSorted().join("+")] ?? [];

@@ -120,6 +120,7 @@ const leastOfForms = {
   "dead-letters+outages": { deadLetters: 80_000, outages: 2000 },
   wal: { walCommits: 200_000, walWraps: 4000, walReplays: 2000, tornLogs: 1000, outages: 2000 },
   "wal+damage": { walCommits: 200_000, walReplays: 2000, walFaults: 400, diskFaults: 5000 },
+  upgrades: { syncingStarts: 2000, syncingEnds: 2000, powerLosses: 4000 },
 };
 type Form = keyof typeof leastOfForms;
 /** What each ordinary seed must have by itself. */

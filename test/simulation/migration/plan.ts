@@ -3,7 +3,7 @@ import type { SeededRandom } from "../../harness/random.ts";
 
 export const FAULTS_FROM_MS = 2000;
 export const FAULTS_UNTIL_MS = 40_000;
-/** Overrides the brokers' setting, so that a power loss can lose committed records. */
+/** Overrides the default, so that a power loss can lose committed records. */
 export const UNSYNCED = { "flush.messages": "1000000000" };
 
 export interface MigrationPlan {
@@ -42,9 +42,8 @@ export function planOf(random: SeededRandom): MigrationPlan {
   };
 }
 
-/** Every write is synced, so that no fault excuses a difference between the clusters. */
+/** Every write is synced by default, so that no fault excuses a difference between the clusters. */
 export const brokerConfigOf = (random: SeededRandom): Record<string, string> => ({
-  "log.flush.interval.messages": "1",
   "min.insync.replicas": "2",
   "default.replication.factor": "3",
   "broker.demotion.probation.ms": "1000",

@@ -28,6 +28,7 @@ export function notHealed(
     const damage = notRepaired(partition, row);
     if (damage !== null) return damage;
     if (row.isr.length < row.replicas.length) return `${name} has ISR [${row.isr.join()}] of [${row.replicas.join()}]`;
+    if (facts.syncing.isOverdue(partition)) return `${name} is not marked as synced`;
   }
   if (clients.unacked > 0) return `${clients.unacked} batches are not acked`;
   for (const partition of alive(facts)) {

@@ -43,6 +43,7 @@ function enterInLedger(facts: Facts, partition: PartitionFacts, { offset, id }: 
     facts.fail(1, `${partition.name} offset ${offset}: a client was told of a record that no replica wrote there`);
     return false;
   }
+  record.committedAtMs ??= facts.nowMs;
   if (record.leaderEpoch !== leaderEpoch && offset >= (partition.remote?.end ?? 0) && record.loss !== null)
     return false;
   if (!partition.isGivenUp(offset, id)) {

@@ -41,7 +41,7 @@ export class ElectionPermits {
     for (const { topicId, partition: index, isUnreadable = false } of message.type === "logEnds" ? message.ends : []) {
       const partition = this.#facts.partition(topicId, index);
       if (partition.row?.leader !== -1) continue;
-      const hasKeptWrites = !partition.torn.has(broker) || this.#facts.syncsEveryRecord(topicId);
+      const hasKeptWrites = !partition.tornUnsynced.has(broker);
       entryIn(this.#answers, partition, () => []).push({
         broker,
         atMs: this.#facts.nowMs,

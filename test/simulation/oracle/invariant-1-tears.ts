@@ -17,7 +17,7 @@ export function tearsLoseNothing(facts: Facts): Invariant {
     const mirror = partition.mirrors.get(broker);
     if (partition.isDeleted || facts.isVolatile(partition.topicId)) return;
     if (partition.provenEnds.has(broker)) return fail("but its log ends below its checkpointed high watermark");
-    if (!facts.syncsEveryRecord(partition.topicId) || !partition.members.includes(broker)) return;
+    if (!facts.syncing.syncsEveryRecord(partition) || !partition.members.includes(broker)) return;
     if (mirror === undefined) return fail("but has no log");
     let { end } = mirror;
     while (end > mirror.start && partition.isMissing(broker, end - 1)) end--;

@@ -93,6 +93,6 @@ export function evidenceOf(
     isObsolete: isCompacted || partition.wasDeleted(record),
     isDestroyed: partition.wasDestroyed(record),
     hadPowerLoss: partition.powerLostAtMs >= record.writtenAtMs,
-    mustBeSynced: facts.syncsEveryRecord(partition.topicId),
+    mustBeSynced: facts.syncing.mustBeSynced(partition, record),
   };
 }

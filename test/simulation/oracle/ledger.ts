@@ -78,6 +78,8 @@ export interface LedgerRecord extends RecordMeaning {
   readonly leaderEpoch: number;
   readonly id: number;
   readonly writtenAtMs: number;
+  /** When the oracle first learned that the record is committed. */
+  committedAtMs?: number;
   /** The brokers that have truncated or removed an intact copy. */
   readonly deletedBy: number[];
   /** The brokers that have an intact copy outside their log: see StrandedCopies. */

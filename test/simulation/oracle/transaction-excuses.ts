@@ -10,7 +10,7 @@ interface Transaction extends ProducerSession {
   readonly client: string;
   readonly moves: readonly Move[];
   readonly startMs: number;
-  /** It has written to a synced topic, or its commit includes synced offsets. */
+  /** It has written a record while offsets were synced, as they are beside any synced topic. */
   isSynced: boolean;
 }
 
@@ -37,9 +37,9 @@ export class TransactionExcuses {
     this.#transactions.push({ ...session, name, client, moves, startMs: this.#facts.nowMs, isSynced: false });
   }
 
-  acked({ topicId, batch }: Ack): void {
+  acked({ batch }: Ack): void {
     const transaction = this.#transactions.findLast(({ client }) => client === batch.producer) as Transaction;
-    if (transaction.isSynced || !(this.#facts.syncsEveryRecord(topicId) || this.#facts.syncsOffsets())) return;
+    if (transaction.isSynced || !this.#facts.syncing.syncsOffsets(this.#facts.nowMs)) return;
     transaction.isSynced = true;
     this.#facts.counters.syncedTransactions++;
   }
@@ -59,9 +59,10 @@ export class TransactionExcuses {
   /** The synced transactions whose output lacks a record because of a power loss. None of them may have committed. */
   *withLostOutput(): Generator<string> {
     for (const record of this.#facts.losses.flatMap(({ records }) => records)) {
-      if (record.phase !== "ongoing" || record.owner !== null || !isPowerLoss(record)) continue;
+      if (record.phase !== "ongoing" || record.owner !== null) continue;
       const [writer, other] = this.#writersOf(record);
-      if (writer?.isSynced && other === undefined && !this.has(writer.name)) yield writer.name;
+      if (writer === undefined || other !== undefined || this.has(writer.name)) continue;
+      if (this.#mustSurvive(writer, record)) yield writer.name;
     }
   }
 
@@ -70,11 +71,16 @@ export class TransactionExcuses {
     for (const record of records) {
       if (record.phase === null) continue;
       const witness = record.phase === "ongoing" ? record : lastBefore(record, (ongoing ??= this.#ongoingRecords()));
-      for (const { name, isSynced } of witness === undefined ? [] : this.#writersOf(witness)) {
-        if (!(isSynced && isPowerLoss(record)) && !this.#excusedAtMs.has(name)) this.#excusedAtMs.set(name, atMs);
+      for (const writer of witness === undefined ? [] : this.#writersOf(witness)) {
+        if (!this.#mustSurvive(writer, record)) this.#excusedAtMs.getOrInsert(writer.name, atMs);
       }
     }
     this.#facts.counters.excusedTransactions = this.#excusedAtMs.size;
+  }
+
+  /** Whether a power loss took the record from a synced transaction, before a rollback had ended syncing. */
+  #mustSurvive({ isSynced }: Transaction, record: LedgerRecord): boolean {
+    return isSynced && isPowerLoss(record) && this.#facts.syncing.syncsOffsets(record.loss!.atMs);
   }
 
   /** Oldest first. */

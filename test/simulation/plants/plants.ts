@@ -375,8 +375,8 @@ export const injectedBugs: readonly InjectedBug[] = [
   {
     name: "flush-messages-ignored",
     replaces: "common/contract/config-values.ts",
-    story: "flush.messages=1 has no effect",
-    needs: "outages",
+    story: "the default of flush.messages, 1, has no effect",
+    needs: ["outages", "synced"],
   },
   {
     name: "offsets-not-synced",
