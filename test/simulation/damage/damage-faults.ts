@@ -230,7 +230,10 @@ export class DamageFaults {
     const name: FileFaultName = file.sizeBytes === 0 ? "lose" : random.pick(this.#plan.fileFaults);
     const image = this.#images.get(slot) ?? null;
     const olderCopy = fileIn(mirror === null ? image : folderIn(image, mirror.folder.name), file.name);
-    const isOwn = olderCopy === null || mirror === null || isPartOf(new Map([[file.name, olderCopy]]), mirror);
+    const isOwn =
+      olderCopy === null ||
+      mirror === null ||
+      isPartOf(this.#cluster.oracle.facts, new Map([[file.name, olderCopy]]), mirror);
     const others = filesIn(this.#anyMirror(slot)?.folder ?? slot.volume.root);
     const fault = fileFaults[name]({
       random,
@@ -304,7 +307,7 @@ export class DamageFaults {
     this.#whileStopped(slot, () => {
       const mirror = this.#anyMirror(slot);
       const image = folderIn(this.#images.get(slot) ?? null, mirror?.folder.name ?? "");
-      if (mirror === null || image === null || !isPartOf(image, mirror)) return;
+      if (mirror === null || image === null || !isPartOf(this.#cluster.oracle.facts, image, mirror)) return;
       if (!this.#model.admit([{ mirror, contentAfter: ({ name }) => fileIn(image, name), isRevert: true }])) return;
       this.#count(slot, `${mirror.folder.name} reverted to an older copy`);
       slot.volume.replace(mirror.folder.name, image);
@@ -316,7 +319,8 @@ export class DamageFaults {
       const image = this.#images.get(slot);
       if (image === undefined || this.#awaitsReplay(slot)) return;
       const copies = this.#mirrorsOn(slot).map((mirror) => ({ mirror, copy: folderIn(image, mirror.folder.name) }));
-      if (copies.some(({ mirror, copy }) => copy !== null && !isPartOf(copy, mirror))) return;
+      if (copies.some(({ mirror, copy }) => copy !== null && !isPartOf(this.#cluster.oracle.facts, copy, mirror)))
+        return;
       const faults = copies.map(({ mirror, copy }) => ({
         mirror,
         contentAfter: ({ name }: FileNode) => fileIn(copy, name),

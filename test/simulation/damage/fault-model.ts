@@ -74,7 +74,8 @@ function isUndetectable({ mirror, contentAfter }: ReplicaFault): boolean {
 }
 
 /** Whether an older copy of a partition directory holds only batches that the log holds too, or has deleted. */
-export function isPartOf(image: Image, mirror: ReplicaMirror): boolean {
+export function isPartOf(facts: Facts, image: Image, mirror: ReplicaMirror): boolean {
+  const { latest } = facts.partition(mirror.topicId, mirror.partition).ledger;
   for (const [name, content] of image) {
     if (isSwap(name)) return false;
     if (!isLog(name) || !(content instanceof Uint8Array)) continue;
@@ -85,6 +86,9 @@ export function isPartOf(image: Image, mirror: ReplicaMirror): boolean {
       if (old === null) continue;
       const now = mirror.batches[mirror.batchIndexOf(old.baseOffset)];
       if (old.baseOffset >= mirror.start && (now === undefined || headerOf(now) !== headerOf(old))) return false;
+      // The log has truncated this batch before its start passed the offset.
+      const committedEpoch = latest[old.baseOffset]?.leaderEpoch ?? old.leaderEpoch;
+      if (old.baseOffset < mirror.start && committedEpoch !== old.leaderEpoch) return false;
     }
   }
   return true;
