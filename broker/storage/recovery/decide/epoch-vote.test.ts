@@ -84,3 +84,14 @@ test.each([1, 2])("%i batches before a gap and one after it do not confirm each 
   );
   expect([damaged, epochs.latest, keptCount]).toEqual([[{ from: 4 - count, to: 6 }], 0, 5]);
 });
+
+test.each([
+  ["an earlier epoch than both files record are another partition's", 0, 0],
+  ["a later epoch than both files record were not synced yet", 3, 1],
+])("batches of %s", (_, epoch, keptCount) => {
+  const files = { recorded: cacheOf({ 2: 0 }), other: cacheOf({ 2: 0 }), isChecked: true };
+  const known = { known: new LeaderEpochCache(), knownEnd: offset(0) };
+  const evidence = { ...known, ...files, recordedEnd: Infinity, reliableFrom: 0 };
+  const rules = { canKeep: () => true, wasDamaged: () => false };
+  expect(voteOnEpochs([stretch(0, 5, epoch)], evidence, rules).keptCount).toBe(keptCount);
+});
