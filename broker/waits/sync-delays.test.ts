@@ -44,9 +44,16 @@ test("fast commits limit the broker while their queue slows its producers", asyn
 
 test("a fast commit counts if the commits behind it must wait for long", () => {
   const delays = new SyncDelays();
-  delays.note({ startMs: 0, endMs: 8, queuedCommits: 2 });
-  delays.note({ startMs: 8, endMs: 16, queuedCommits: 7 });
+  delays.note({ startMs: 0, endMs: 8, limitedBeforeMs: 0, queuedCommits: 2 });
+  delays.note({ startMs: 8, endMs: 16, limitedBeforeMs: 0, queuedCommits: 7 });
   expect(delays.limitedMs).toBe(8);
+});
+
+test("a long fsync counts in full although a shorter one ends first", () => {
+  const delays = new SyncDelays();
+  delays.note({ startMs: 900, endMs: 960, limitedBeforeMs: 0 });
+  delays.note({ startMs: 0, endMs: 1000, limitedBeforeMs: 0 });
+  expect(delays.limitedMs).toBe(1000);
 });
 
 test("slow fsyncs that no acknowledgement awaits do not limit the broker", async () => {

@@ -202,9 +202,10 @@ export class Ring {
         if (this.#isStopped) break;
         const commit = this.#queue.oldest();
         const [startMs, queuedCommits, isCongested] = [clock.monotonic(), this.#queue.sealedCount, this.isCongested];
+        const limitedBeforeMs = syncDelays.limitedMs;
         if (this.#hasRoomFor(commit)) await diskWaits.measure(clock, this.#commit(commit));
         else await this.#awaitRoomFor(commit);
-        syncDelays.note({ startMs, endMs: clock.monotonic(), queuedCommits, isCongested });
+        syncDelays.note({ startMs, endMs: clock.monotonic(), limitedBeforeMs, queuedCommits, isCongested });
       } while (!this.#isStopped && !this.#queue.isEmpty);
     } catch (error) {
       this.stop();

@@ -82,11 +82,11 @@ export class LogSyncer {
   async #awaited(sync: Promise<void>): Promise<void> {
     const { shared } = this.#log.folder;
     const { clock } = this.#log;
-    const startMs = clock.monotonic();
+    const [startMs, limitedBeforeMs] = [clock.monotonic(), shared.syncDelays.limitedMs];
     shared.awaitedSyncs++;
     try {
       await shared.diskWaits.measure(clock, sync);
-      shared.syncDelays.note({ startMs, endMs: clock.monotonic() });
+      shared.syncDelays.note({ startMs, endMs: clock.monotonic(), limitedBeforeMs });
     } finally {
       shared.awaitedSyncs--;
     }

@@ -5,6 +5,8 @@ const LONG_WAIT_MS = 50;
 interface AwaitedSync {
   readonly startMs: number;
   readonly endMs: number;
+  /** `limitedMs` at `startMs`. */
+  readonly limitedBeforeMs: number;
   /** This commit of the write-ahead log, and those that wait behind it. */
   readonly queuedCommits?: number;
   /** The queue of commits is so long that the broker slows its producers. */
@@ -25,9 +27,11 @@ export class SyncDelays {
   }
 
   /** Called when the fsync ends. */
-  note({ startMs, endMs, queuedCommits = 1, isCongested = false }: AwaitedSync): void {
+  note({ startMs, endMs, limitedBeforeMs, queuedCommits = 1, isCongested = false }: AwaitedSync): void {
     if (!isCongested && (endMs - startMs) * queuedCommits < LONG_WAIT_MS) return;
-    this.#limitedMs += endMs - Math.max(startMs, this.#countedUntilMs);
+    const uncountedMs = endMs - Math.max(startMs, this.#countedUntilMs);
+    // A shorter fsync may have begun and ended meanwhile, and has counted only its own part of this one.
+    this.#limitedMs = Math.max(this.#limitedMs + uncountedMs, limitedBeforeMs + endMs - startMs);
     this.#countedUntilMs = endMs;
   }
 }
