@@ -39,8 +39,8 @@ class History {
     this.#commit();
   }
 
-  promises(name: string, [writtenAtMs, committedAtMs] = [this.nowMs, this.nowMs]): boolean {
-    return this.facts.syncing.mustBeSynced(this.facts.partition(name, 0), { writtenAtMs, committedAtMs });
+  promises(name: string, committedAtMs = this.nowMs): boolean {
+    return this.facts.syncing.mustBeSynced(this.facts.partition(name, 0), { committedAtMs });
   }
 }
 
@@ -77,8 +77,8 @@ test("a rollback ends the promise only for the records that are committed after 
   const history = new History();
   history.create("orders");
   history.register([]);
-  expect(history.promises("orders", [11, 19])).toBe(true);
-  expect(history.promises("orders", [19, 21])).toBe(false);
+  expect(history.promises("orders", 19)).toBe(true);
+  expect(history.promises("orders", 21)).toBe(false);
   expect([19, 21].map((atMs) => history.facts.syncing.syncsOffsets(atMs))).toEqual([true, false]);
 });
 
@@ -92,7 +92,7 @@ test("after an upgrade a partition must be marked as synced, which covers its ea
   expect(syncing.isOverdue(history.facts.partition("orders", 0))).toBe(true);
   history.mark("orders", { synced: true });
   expect(history.promises("orders")).toBe(true);
-  expect(history.promises("orders", [21, 22])).toBe(true);
+  expect(history.promises("orders", 22)).toBe(true);
   expect(syncing.isOverdue(history.facts.partition("orders", 0))).toBe(false);
 });
 

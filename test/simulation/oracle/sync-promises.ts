@@ -76,14 +76,11 @@ export class SyncPromises {
     return this.#settingOf(partition.topicId) ?? (period !== undefined && startOf(period, partition) !== undefined);
   }
 
-  /** A record stays synced when syncing ends. One that was in flight when syncing started or ended has no promise. */
-  mustBeSynced(partition: Partition, record: Pick<LedgerRecord, "writtenAtMs" | "committedAtMs">): boolean {
-    const { writtenAtMs, committedAtMs = this.#facts.nowMs } = record;
-    const covers = (period: SyncedPeriod): boolean => {
-      const startMs = startOf(period, partition);
-      if (startMs === undefined || committedAtMs >= period.toMs) return false;
-      return startMs <= writtenAtMs || committedAtMs < startMs;
-    };
+  /** A mark covers earlier records too. A record stays synced when syncing ends, unless it was still in flight. */
+  mustBeSynced(partition: Partition, record: Pick<LedgerRecord, "committedAtMs">): boolean {
+    const { committedAtMs = this.#facts.nowMs } = record;
+    const covers = (period: SyncedPeriod): boolean =>
+      startOf(period, partition) !== undefined && committedAtMs < period.toMs;
     return this.#settingOf(partition.topicId) ?? this.#periods.some(covers);
   }
 
