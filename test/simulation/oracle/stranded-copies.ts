@@ -11,12 +11,6 @@ const COPY = /^set-aside\.([^.]+)\.(\d+)\..*\.(pending|truncated|removed)$/;
 export const hasPendingCopy = (root: FolderNode | null): boolean =>
   root?.entries.keys().some((name) => name.endsWith(".pending")) === true;
 
-/** A misdirected write can put a duplicate of a later batch there. It is part of the damage, which repair replaces. */
-function isInDamagedBatch({ files }: ReplicaMirror, place: { file: FileNode; at: number }): boolean {
-  const batches = files.find(({ file }) => file === place.file)?.batches ?? [];
-  return batches.some(({ isIntact, at, sizeBytes }) => !isIntact && at <= place.at && place.at < at + sizeBytes);
-}
-
 /**
  * The intact records on one disk that are not part of a log: those after a lost write, and those in pending copies. A
  * broker may move them into its log or into a reported copy. Anything else deletes an intact copy.
@@ -41,7 +35,7 @@ export class StrandedCopies {
     for (const mirror of mirrors) {
       if (!mirror.hasOtherBytes) continue;
       const partition = this.#facts.partition(mirror.topicId, mirror.partition);
-      for (const record of this.#recordsIn(partition, mirror.folder.entries.values(), mirror)) {
+      for (const record of this.#recordsIn(partition, mirror.folder.entries.values())) {
         if (record.offset >= mirror.end) this.#copies.set(record, partition);
       }
     }
@@ -93,18 +87,13 @@ export class StrandedCopies {
     return copies;
   }
 
-  *#recordsIn(
-    { topicId, partition, ledger }: PartitionFacts,
-    files: Iterable<unknown>,
-    mirror?: ReplicaMirror,
-  ): Generator<LedgerRecord> {
+  *#recordsIn({ topicId, partition, ledger }: PartitionFacts, files: Iterable<unknown>): Generator<LedgerRecord> {
     const namesOf = this.#facts.namesOf(topicId, partition);
     for (const file of files) {
       if (!(file instanceof FileNode) || !isLog(file.name)) continue;
       for (const at of batchCandidates(file.content, 0)) {
         const batch = validBatchAt(file.content, at);
         if (batch === null || ledger.find({ ...batch, offset: batch.baseOffset }) === undefined) continue;
-        if (mirror !== undefined && isInDamagedBatch(mirror, { file, at })) continue;
         for (const [place, id] of namesOf(file.content, at).entries()) {
           const record = ledger.find({ offset: batch.baseOffset + place, leaderEpoch: batch.leaderEpoch });
           if (record?.id === id) yield record;
