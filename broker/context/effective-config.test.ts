@@ -42,7 +42,7 @@ test("a static setting takes precedence over either default", () => {
   expect(brokerWith({ "log.flush.interval.messages": "1" }).apply({ brokers: [released(2)] }).syncs).toBe(true);
 });
 
-test("beside a broker of 0.7.0, the described default is the one in force", () => {
+test("DescribeConfigs shows Kafka's default while a broker runs 0.7.0", () => {
   const { config, apply } = brokerWith({});
   apply({ brokers: [current(1), released(2)] });
   const described = describeTopicConfig({}, config.layersOf("1")).find(({ name }) => name === "flush.messages");

@@ -14,7 +14,7 @@ import type { TopicRow } from "#contract/rows.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
 
 /**
- * The configuration in force on one broker: what it was started with, under what the metadata says of brokers and
+ * The effective configuration of one broker: its static configs, overridden by the dynamic configs of brokers and
  * topics. Requests ask for it all the time, so results are kept until the metadata changes them.
  */
 export class EffectiveConfig {

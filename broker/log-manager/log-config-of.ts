@@ -32,8 +32,8 @@ export function logConfigOf(config: EffectiveConfig, topic: TopicRow = UNKNOWN_T
 
 /**
  * The same before the controller sent this process any metadata: from the rows that an earlier process of this broker
- * stored. Recovery must already sync everything where `flush.messages=1` was in force. It assumes that the synced
- * default was, because the stored rows may be older than the upgrade of the last broker.
+ * stored. Recovery must already sync everything where `flush.messages=1` applied. It assumes the synced
+ * default, because the stored rows may be older than the upgrade of the last broker.
  */
 export function earlierLogConfigs(
   rows: MetadataRows | null,

@@ -113,7 +113,7 @@ function judge(
   const { epoch: following = null, batches: followingCount = 0 } = later.find((one) => one.epoch !== epoch) ?? {};
   const isRecordResumed = followingCount > 1 && following !== null && following === recorded?.epochAt(from);
   const isContradicted = isRecordResumed && (following < epoch || isChecked || isConfirmed);
-  // Files that lag behind the log lack later epochs, not earlier ones. Such batches may belong to another partition.
+  // Outdated files usually lack later epochs, not earlier ones. Such batches may belong to another partition.
   if (isConfirmed && from >= reliableFrom && epoch < recorded.epochAt(from)) return "wrong";
   if (batches > 1) return isContradicted ? "wrong" : "right";
   // A file that is out of date continues the previous epoch, so it can only confirm the start of an epoch.
