@@ -11,6 +11,7 @@ import { verifySegment } from "./damage/segment-verification.ts";
 import { SegmentIndexes } from "./indexes/segment-indexes.ts";
 import type { WalSegment } from "./wal/commit-format.ts";
 import { type LinkedLog, WalLink } from "./wal/wal-link.ts";
+import { EpochFiles } from "./write/epoch-files.ts";
 import { InheritedTail } from "./write/inherited-tail.ts";
 import type { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import { type LogConfig, mustSync } from "./log-config.ts";
@@ -57,6 +58,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog, LinkedLog {
   readonly damage: LogDamage;
   readonly tail: Tail;
   readonly epochs: LeaderEpochCache;
+  readonly epochFiles: EpochFiles;
   readonly ends: LogEnds;
   readonly persistence: LogPersistence;
   readonly aborted: AbortedTransactions;
@@ -105,7 +107,8 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog, LinkedLog {
       syncedEnd: higherOffset(loaded.recoveryPoint, lowerOffset(recordedEnd, this.active.endOffset)),
       mustSync: mustSync(this.config),
     });
-    this.persistence = new LogPersistence(folder, loaded);
+    this.epochFiles = new EpochFiles(this, loaded);
+    this.persistence = new LogPersistence(folder, this.epochFiles, loaded);
     this.tail = new Tail(folder.shared.tails, options.tailBytesMax ?? TAIL_BYTES_MAX);
     this.indexes = new SegmentIndexes(this, loaded);
     this.aborted = new AbortedTransactions(this, this.ends.logEnd);
@@ -231,7 +234,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog, LinkedLog {
     this.#writtenWaiters?.reached(endOffset);
     this.#raiseAckable();
     this.syncIfDue();
-    if (!this.#isEpochSaveQueued && this.persistence.mustSaveEpochs) void this.#saveEpochsSoon();
+    if (!this.#isEpochSaveQueued && this.epochFiles.mustSave) void this.#saveEpochsSoon();
   }
 
   /**
@@ -243,7 +246,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog, LinkedLog {
     await this.folder.shared.epochSaves.pass(async () => {
       this.#isEpochSaveQueued = false;
       if (this.isClosed || this.failure !== null || this.turns.isCutting) return;
-      this.#epochSave = unlessFull(this.persistence.saveEpochs()).catch((error: unknown) => this.fail(error));
+      this.#epochSave = unlessFull(this.epochFiles.save()).catch((error: unknown) => this.fail(error));
       await this.#epochSave;
       this.#epochSave = null;
     });
@@ -255,7 +258,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog, LinkedLog {
    */
   async saveRecoveredEpochs({ mayResumeEpochSave = false, recovery }: LoadedLog): Promise<void> {
     if (mayResumeEpochSave && !recovery.isDamaged) this.#mustResumeEpochSave = true;
-    else await unlessFull(this.persistence.saveEpochs());
+    else await unlessFull(this.epochFiles.save());
   }
 
   /** See PartitionLog.resumeEpochSave. */

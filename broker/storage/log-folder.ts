@@ -18,7 +18,7 @@ import {
   SUPERSEDED_NAME,
   SWAP_SUFFIX,
 } from "./files/file-names.ts";
-import { overwriteFile } from "./files/overwrite.ts";
+import { overwriteFile, type OverwriteOptions } from "./files/overwrite.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import { decodePartitionMetadata, encodePartitionMetadata, hasSyncedId } from "./files/partition-metadata.ts";
 import type { KnownProducers } from "./producers/producer-rebuild.ts";
@@ -131,9 +131,14 @@ export class LogFolder {
   async #syncTopicId(): Promise<void> {
     // Written again: the disk may have lost it since, without an error.
     await this.#write(METADATA_NAME, encodePartitionMetadata(this.topicId));
-    await this.shared.syncFolderName(this.#noted);
+    await this.syncName();
     this.#isIdSynced = true;
     this.#isUnused = false;
+  }
+
+  /** Makes the directory itself findable after a power loss. */
+  async syncName(): Promise<void> {
+    if (!this.#isIdSynced) await this.shared.syncFolderName(this.#noted);
   }
 
   /** Files may have been created. */
@@ -277,7 +282,7 @@ export class LogFolder {
     return null;
   }
 
-  /** No record counts as synced before this has run, so synced records always have a synced `partition.metadata`. */
+  /** Syncs `partition.metadata` first, so recovery can tell from this file whether that one was synced. */
   async writeEpochs(epochs: LeaderEpochCache): Promise<void> {
     if (!this.#isIdSynced) await this.#syncTopicId();
     await swapFile(this.shared.disk, this.#at(EPOCHS_NAME), epochs.encode());
@@ -296,7 +301,7 @@ export class LogFolder {
    * unverified.
    */
   async writeEpochsCopy(epochs: LeaderEpochCache): Promise<void> {
-    await overwriteFile(this.shared.disk, this.#at(EPOCHS_NAME + CHECKED_SUFFIX), epochs.encodeChecked());
+    await this.#overwriteEpochsCopy(epochs, {});
   }
 
   /**
@@ -304,8 +309,13 @@ export class LogFolder {
    * while the file was closed. Calls `onWritten` before the fsync.
    */
   async syncEpochsCopy(epochs: LeaderEpochCache, onWritten: () => void): Promise<void> {
+    await this.#overwriteEpochsCopy(epochs, { mustSync: true, onWritten });
+  }
+
+  async #overwriteEpochsCopy(epochs: LeaderEpochCache, options: OverwriteOptions): Promise<void> {
     const path = this.#at(EPOCHS_NAME + CHECKED_SUFFIX);
-    await overwriteFile(this.shared.disk, path, epochs.encodeChecked(), { mustSync: true, onWritten });
+    const onCreated = (): void => this.entriesChanged();
+    await overwriteFile(this.shared.disk, path, epochs.encodeChecked(), { ...options, onCreated });
   }
 
   /** Null when missing or damaged. */

@@ -101,7 +101,7 @@ export class LogTruncation {
     await this.#removeFrom(0);
     await log.persistence.dropSnapshots(() => true);
     log.epochs.clear();
-    await log.persistence.writeEpochs();
+    await log.epochFiles.write();
     const segment = await createSegment(log.folder, log.folder.newSegment(offset, log.clock.now()));
     await this.#compaction.emptied();
     await endReset(log.folder, offset);
@@ -133,7 +133,7 @@ export class LogTruncation {
     await persistence.addSnapshot(offset, producerSnapshot);
     epochs.clear();
     epochs.replaceBelow(offset, epochsOf(tiers.remote));
-    await persistence.writeEpochs();
+    await log.epochFiles.write();
     const segment = await createSegment(folder, folder.newSegment(offset, log.clock.now()));
     await this.#compaction.emptied();
     await endRestart(folder);
@@ -155,7 +155,7 @@ export class LogTruncation {
     const log = this.#log;
     log.tail.clear();
     log.reader.reset();
-    if (log.epochs.truncateFromEnd(end)) log.persistence.areEpochsDirty = true;
+    if (log.epochs.truncateFromEnd(end)) log.epochFiles.areDirty = true;
     const current = { states: log.producers, upTo: log.ends.logEnd };
     log.ends.cutTo(end);
     this.#compaction.cutTo(end);

@@ -86,7 +86,7 @@ function topicIdFile({ folder }: LogCore): StateFile {
 const isIntactCopy = (content: Uint8Array | null): boolean =>
   content === null || content.length === 0 || readRecord(content, 0).kind === "record";
 
-function epochFiles({ epochs, persistence, segments }: LogCore): StateFile[] {
+function epochFiles({ epochs, epochFiles: files, persistence, segments }: LogCore): StateFile[] {
   const synced = { from: segments[0]!.baseOffset, to: persistence.recoveryPoint };
   const isIntact = (content: Uint8Array | null): boolean => {
     if (content === null) return synced.to <= synced.from;
@@ -94,12 +94,12 @@ function epochFiles({ epochs, persistence, segments }: LogCore): StateFile[] {
     if (stored === null) return false;
     return synced.to <= synced.from || stored.within(synced).equals(epochs.within(synced));
   };
-  const rewrite = (): Promise<void> => persistence.rewriteEpochs();
+  const rewrite = (): Promise<void> => files.rewrite();
   // The copy is overwritten in place and outside the log's turn.
   const { version } = epochs;
-  const isBeingCopied = persistence.isCopyingEpochs;
+  const isBeingCopied = files.isCopying;
   const isIntactOrChanging = (content: Uint8Array | null): boolean =>
-    isBeingCopied || epochs.version !== version || persistence.isCopyingEpochs || isIntactCopy(content);
+    isBeingCopied || epochs.version !== version || files.isCopying || isIntactCopy(content);
   return [
     { name: EPOCHS_NAME, isIntact, rewrite },
     { name: EPOCHS_NAME + CHECKED_SUFFIX, isIntact: isIntactOrChanging, rewrite },

@@ -108,6 +108,7 @@ export async function restoreLog(
     tiers,
     recoveryPoint: logEnd,
     areEpochsDirty: false,
+    checkpointedEpochs: epochs.copy(),
     cut: null,
     damaged: NO_ITEMS,
     cleanedEnd: lowerOffset(checkpoint.cleanedEnd ?? FIRST_OFFSET, logEnd),

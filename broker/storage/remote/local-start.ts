@@ -172,11 +172,11 @@ async function apply(log: LogCore, tiers: Tiers): Promise<void> {
 }
 
 /** The log keeps the leader epochs of both tiers. They also show recovery that segments below the first one existed. */
-function keepEpochs({ epochs, ends, persistence, segments }: LogCore, tiers: Tiers): void {
+function keepEpochs({ epochs, epochFiles, ends, segments }: LogCore, tiers: Tiers): void {
   const { baseOffset } = segments[0]!;
   const isAdopted = adoptRemoteEpochs(epochs, tiers.remote, { from: ends.logStart, to: baseOffset });
   const isTruncated = epochs.truncateFromStart(lowerOffset(tiers.logStart, baseOffset));
-  if (isAdopted || isTruncated) persistence.areEpochsDirty = true;
+  if (isAdopted || isTruncated) epochFiles.areDirty = true;
 }
 
 /** Null if the log has closed or failed. */

@@ -121,7 +121,7 @@ export class LogPrefix {
     try {
       await this.#compaction.announce(lowerOffset(prefix.supersededEnd, log.persistence.recoveryPoint));
       if (adoptRemoteEpochs(log.epochs, remote, { from: baseOffset, to: prefix.to })) {
-        await log.orFail(() => log.persistence.writeEpochs());
+        await log.orFail(() => log.epochFiles.write());
       }
       for (const segment of segments) await this.#place(segment);
       if (prefix.producerSnapshot !== null && baseOffset === prefix.from) {

@@ -24,7 +24,7 @@ export function addLostPrefix(
     if (!isOnDisk || !canPrecede(older, log.epochs, to)) return false;
     const segment = await log.orFail(async () => {
       log.epochs.replaceBelow(to, older);
-      await log.persistence.rewriteEpochs();
+      await log.epochFiles.rewrite();
       return await createLostSegment(log.folder, log.folder.newSegment(from, log.clock.now()), to);
     });
     log.segments = [segment, ...log.segments];

@@ -29,7 +29,7 @@ export class SegmentRemover {
     log.damage.keepWithin({ from: start, to: log.ends.logEnd });
     await this.#remove(leaving, log.config.fileDeleteDelayMs);
     // The epochs may be saved at any moment, and must describe every segment that a crash would leave.
-    if (log.epochs.truncateFromStart(start)) log.persistence.areEpochsDirty = true;
+    if (log.epochs.truncateFromStart(start)) log.epochFiles.areDirty = true;
     await log.persistence.dropSnapshots((at) => at < start);
     return count;
   }

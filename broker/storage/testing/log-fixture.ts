@@ -45,6 +45,7 @@ export class LogFixture {
         | "summary"
         | "hasPageCache"
         | "hasFailed"
+        | "isIdKnown"
         | "isNewerThanCheckpoint"
         | "isOfThisVersion"
       >
@@ -65,6 +66,7 @@ export class LogFixture {
       summary: options.summary,
       hasPageCache: options.hasPageCache ?? false,
       hasFailed: options.hasFailed ?? false,
+      isIdKnown: options.isIdKnown ?? false,
       isNewerThanCheckpoint: options.isNewerThanCheckpoint ?? false,
       isOfThisVersion: options.isOfThisVersion ?? false,
       shared: this.shared,

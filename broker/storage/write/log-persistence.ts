@@ -4,6 +4,7 @@ import { CUT_NAME } from "../files/file-names.ts";
 import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogFolder } from "../log-folder.ts";
 import type { RecoveredState } from "../recovery/decide/state-plan.ts";
+import type { EpochFiles } from "./epoch-files.ts";
 import { syncSegment } from "./log-syncer.ts";
 import { type KnownProducers, producersAfterCut } from "../producers/producer-rebuild.ts";
 import { replayProducers } from "../producers/producer-replay.ts";
@@ -17,6 +18,7 @@ import type { Segment } from "../segment.ts";
 export class LogPersistence {
   readonly #folder: LogFolder;
   readonly #epochs: LeaderEpochCache;
+  readonly #epochFiles: EpochFiles;
   #recoveryPoint: Offset;
   /** Offsets of the snapshot files, rising. */
   #snapshots: readonly Offset[];
@@ -24,26 +26,15 @@ export class LogPersistence {
   #cutUntil: Offset | null;
   /** See Cut.logStart. */
   #cutLogStart: Offset;
-  /** Whether the epochs of records are other than what their file says. */
-  areEpochsDirty: boolean;
-  /**
-   * The version of the epochs that is durable in both files; −1 before this process has saved them. They are
-   * only saved with records: recovery forgets epochs without a record, and every restart begins one in every log.
-   */
-  #savedVersion = -1;
-  #saving: Promise<void> | null = null;
-  /** The version of the epochs that their copy has; −1 before this process has written it. */
-  #copiedVersion = -1;
-  #copying: Promise<void> | null = null;
 
-  constructor(folder: LogFolder, loaded: RecoveredState) {
+  constructor(folder: LogFolder, epochFiles: EpochFiles, loaded: RecoveredState) {
     this.#folder = folder;
     this.#epochs = loaded.epochs;
+    this.#epochFiles = epochFiles;
     this.#recoveryPoint = loaded.recoveryPoint;
     this.#snapshots = loaded.snapshots.slice();
     this.#cutUntil = loaded.cut?.until ?? null;
     this.#cutLogStart = loaded.cut?.logStart ?? FIRST_OFFSET;
-    this.areEpochsDirty = loaded.areEpochsDirty;
   }
 
   get snapshots(): readonly Offset[] {
@@ -56,7 +47,8 @@ export class LogPersistence {
 
   /** Whether everything that belongs to a log ending at `end` is saved, besides cuts of segments. */
   isComplete(end: Offset, producers: ProducerStates): boolean {
-    return end <= this.#recoveryPoint && !this.areEpochsDirty && (producers.gap !== null || !this.#lacksSnapshot(end));
+    if (end > this.#recoveryPoint || this.#epochFiles.areDirty) return false;
+    return producers.gap !== null || !this.#lacksSnapshot(end);
   }
 
   /** Whether producer state at `end` would have to be read out of the records. */
@@ -83,7 +75,7 @@ export class LogPersistence {
       else await this.#folder.writeSnapshot(target, what.snapshot);
       this.#snapshots = [...this.#snapshots, target];
     }
-    await (this.areEpochsDirty ? this.writeEpochs() : this.saveEpochs());
+    await (this.#epochFiles.areDirty ? this.#epochFiles.write() : this.#epochFiles.save());
     await this.#folder.syncEntries();
     if (!isAhead) return;
     this.#recoveryPoint = target;
@@ -91,87 +83,6 @@ export class LogPersistence {
     if (what.snapshot === null) return;
     const bases = new Set(what.segments.map((segment) => segment.baseOffset));
     await this.dropSnapshots((at) => at < target && !bases.has(at));
-  }
-
-  /** Writes `leader-epoch-checkpoint`, whatever it is believed to hold. */
-  async writeEpochs(): Promise<void> {
-    while (this.#saving !== null) await this.#saving;
-    this.areEpochsDirty = false;
-    this.#savedVersion = -1;
-    await this.saveEpochs();
-  }
-
-  get mustSaveEpochs(): boolean {
-    return this.#savedVersion !== this.#epochs.version;
-  }
-
-  /** Makes the current epochs durable, unless they are. Needs no turn, but must not overlap a truncation. */
-  async saveEpochs(): Promise<void> {
-    const { version } = this.#epochs;
-    while (this.#savedVersion < version) await (this.#saving ??= this.#saveOnce());
-  }
-
-  async #saveOnce(): Promise<void> {
-    try {
-      while (this.#copying !== null) await this.#copying;
-      // Recovery takes equal files for saved, so the checkpoint must not get an epoch that begins during the fsync.
-      const [epochs, { version }] = [this.#epochs.copy(), this.#epochs];
-      await this.#syncCopy();
-      await this.#folder.writeEpochs(epochs);
-      this.#savedVersion = version;
-    } finally {
-      this.#saving = null;
-    }
-  }
-
-  /** A failed fsync can revert the copy. Recovery would then take the first batch of the newest epoch for damage. */
-  async #syncCopy(): Promise<void> {
-    const written = Promise.withResolvers<void>();
-    const synced = this.#folder.syncEpochsCopy(this.#epochs, written.resolve);
-    // The first record of a new epoch waits for this write, but not for the fsync.
-    this.#copying = this.#trackCopy(Promise.race([written.promise, synced]));
-    try {
-      await this.#copying;
-      await synced;
-    } catch (error) {
-      this.#copiedVersion = -1;
-      await this.copyEpochs();
-      throw error;
-    }
-  }
-
-  /**
-   * No record may be written while this is true. Recovery could not tell the first batch of an epoch that is not in the
-   * copy from a batch whose epoch is damaged.
-   */
-  get mustCopyEpochs(): boolean {
-    return this.#copiedVersion !== this.#epochs.version;
-  }
-
-  get isCopyingEpochs(): boolean {
-    return this.#copying !== null;
-  }
-
-  /** Writes both files, whatever they are believed to hold. */
-  async rewriteEpochs(): Promise<void> {
-    this.#copiedVersion = -1;
-    await this.writeEpochs();
-  }
-
-  /** Needs no turn. */
-  async copyEpochs(): Promise<void> {
-    while (this.mustCopyEpochs) await (this.#copying ??= this.#trackCopy(this.#folder.writeEpochsCopy(this.#epochs)));
-  }
-
-  /** `write` has just started, with the current epochs. */
-  async #trackCopy(write: Promise<void>): Promise<void> {
-    const { version } = this.#epochs;
-    try {
-      await write;
-      this.#copiedVersion = version;
-    } finally {
-      this.#copying = null;
-    }
   }
 
   async #forgetCut(syncedEnd: Offset): Promise<void> {

@@ -23,7 +23,7 @@ export interface SyncedLog extends UnsyncedLog {
   readonly segments: readonly Segment[];
   readonly ends: { readonly writtenEnd: Offset; readonly syncedEnd: Offset };
   readonly turns: LogTurns;
-  readonly persistence: { saveEpochs(): Promise<void> };
+  readonly epochFiles: { sync(): Promise<void> };
   /** See InheritedTail. */
   rewriteInherited(): Promise<void>;
   /** Everything below `endOffset` is synced. */
@@ -116,7 +116,8 @@ export class LogSyncer {
     await this.#log.turns.stable(() => this.#syncSegments(target).catch((error: unknown) => void errors.push(error)));
     if (errors.length > 0) throw errors[0];
     // Recovery discards a last batch whose epoch is not stored.
-    await this.#log.persistence.saveEpochs();
+    await this.#log.epochFiles.sync();
+    await folder.syncName();
     await folder.syncEntries();
     folder.shared.backgroundSync.onSyncEnd(this.#log);
     this.#log.onSynced(target);

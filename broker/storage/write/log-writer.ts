@@ -24,7 +24,7 @@ export interface WrittenLog {
   readonly tail: Tail;
   readonly clock: Clock;
   readonly config: { readonly segmentBytes: number };
-  readonly persistence: { readonly mustCopyEpochs: boolean; copyEpochs(): Promise<void> };
+  readonly epochFiles: { readonly mustPrepareWrite: boolean; prepareWrite(): Promise<void> };
   /** The page cache has this write. Its chunks are valid only during the call, which precedes `onWritten`. */
   logAhead(write: TailWrite): void;
   /** Everything below `endOffset` is in the page cache. */
@@ -99,7 +99,7 @@ export class LogWriter {
     if (write === null) return true;
     const { segment, chunks, position, sizeBytes } = write;
     if (!segment.isOnDisk || sizeBytes > WRITE_NOW_BYTES_MAX) return false;
-    if (segment.mustPersistIndexes || this.#log.persistence.mustCopyEpochs) return false;
+    if (segment.mustPersistIndexes || this.#log.epochFiles.mustPrepareWrite) return false;
     const file = folder.shared.files.held(segment.path);
     if (file?.writeNow?.(chunks, position) !== true) return false;
     this.#wrote(write, file);
@@ -125,14 +125,14 @@ export class LogWriter {
     // A busy log does not queue at a segment roll.
     const isClosed = segment.isOnDisk && folder.shared.files.peek(segment.path) === null;
     const write = (): Promise<void> => folder.shared.diskWaits.measure(this.#log.clock, this.#writeTo(segment));
-    if (!isClosed && !this.#log.persistence.mustCopyEpochs) return await write();
+    if (!isClosed && !this.#log.epochFiles.mustPrepareWrite) return await write();
     await folder.shared.coldWrites.pass(topicOfFolder(folder.path), write);
   }
 
   async #writeTo(segment: Segment): Promise<void> {
     const { folder, tail } = this.#log;
     if (!segment.isOnDisk) await folder.prepare(segment);
-    while (this.#log.persistence.mustCopyEpochs) await this.#log.persistence.copyEpochs();
+    while (this.#log.epochFiles.mustPrepareWrite) await this.#log.epochFiles.prepareWrite();
     const write = tail.nextWrite(WRITE_BYTES_MAX);
     if (write === null) return;
     // Creating a deleted file again would hide the loss of its records, and no sync would make its name durable.

@@ -18,6 +18,10 @@ export interface RecoveredState {
   readonly recoveryPoint: Offset;
   /** Whether `epochs` may differ from what their files have durably. */
   readonly areEpochsDirty: boolean;
+  /** What `leader-epoch-checkpoint` has, if it was read. */
+  readonly checkpointedEpochs?: LeaderEpochCache | undefined;
+  /** What the copy of the epochs has, if only that file has the latest epoch. */
+  readonly unsavedEpochs?: LeaderEpochCache | undefined;
   /** Only a kill has interrupted the background save of the epochs: their copy is current, and in the page cache. */
   readonly mayResumeEpochSave?: boolean;
   /** The truncation that overrides the broker's checkpoint. */
@@ -60,6 +64,7 @@ export function planState(
   const isCopyTorn = log.epochs.copy === null && names.has(EPOCHS_NAME + CHECKED_SUFFIX);
   const mustCopyEpochs = isCopyTorn || !(log.epochs.copy ?? new LeaderEpochCache()).within(bounds).equals(epochs);
   const isCheckpointStale = !epochs.equals(log.epochs.checkpoint ?? new LeaderEpochCache());
+  const isLatestSaved = log.epochs.checkpoint?.startOf(epochs.latest) === epochs.startOf(epochs.latest);
   return {
     state: {
       epochs,
@@ -71,6 +76,8 @@ export function planState(
       recoveryPoint,
       // A power loss would revert an unsynced copy, which would then contradict the unsynced batches.
       areEpochsDirty: log.hasFailed === true || isCheckpointStale || (mustCopyEpochs && recoveryPoint < logEnd),
+      checkpointedEpochs: isCheckpointStale ? (log.epochs.checkpoint ?? undefined) : epochs.copy(),
+      unsavedEpochs: epochs.size === 0 || isLatestSaved || mustCopyEpochs ? undefined : log.epochs.copy!,
       mayResumeEpochSave: log.hasPageCache === true && !hasFailed(log) && !mustCopyEpochs,
       cut,
       // Records above a truncation point were written later, and are not compacted.
