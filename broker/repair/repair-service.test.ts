@@ -33,6 +33,9 @@ class Brokers {
   readonly faults = new Map<number, "old" | "silent">();
   /** The batches in each broker's pending copies. */
   readonly pending = new Map<number, Uint8Array[]>();
+  /** The batches that repair has kept, and the loss by which they will be judged. */
+  readonly kept: Uint8Array[] = [];
+  notedLossyEpoch: number | undefined;
   readonly logged: string[] = [];
   exchanges = 0;
 
@@ -103,7 +106,8 @@ class Brokers {
             pending()
               .map((batch) => baseOffsetOf(batch, 0))
               .find((start) => start > from),
-          keep: async () => undefined,
+          keep: async (_, batches) => void this.kept.push(...(await Array.fromAsync(batches))),
+          noteRow: ({ lossyEpoch }) => void (this.notedLossyEpoch = lossyEpoch),
           reportWithin: async () => undefined,
         },
         onBug: (error) => void cluster.failures.push(error),
@@ -138,6 +142,25 @@ test.each([1, 2])("broker %d repairs its replica, and later deletes the quaranti
   expect(await brokers.disk(id).list(QUARANTINE_NAME)).toEqual(["orders-0"]);
   await brokers.cluster.clock.advance(60_000);
   expect([await brokers.disk(id).list(QUARANTINE_NAME), brokers.exchanges]).toEqual([[], 1]);
+});
+
+test.each([
+  { replica: "an in-sync replica", row: {}, expected: [] },
+  { replica: "an out-of-sync replica", row: { isr: [1, 3] as BrokerId[] }, expected: ["x"] },
+  { replica: "a replica after a lossy election", row: { lossyEpoch: leaderEpoch(1) }, expected: ["x"] },
+])("the repair of $replica keeps $expected of the batches beyond its log end", async ({ row, expected }) => {
+  const brokers = await Brokers.start();
+  brokers.cluster.separate(1, 2);
+  await brokers.cluster.commit(row);
+  const batches = [batchOf(["x"]), batchOf(["y"])].map((batch) => Buffer.from(batch));
+  for (const [at, batch] of batches.entries()) batch.writeUInt32BE(9 + at, 4);
+  const file = (await brokers.disk(2).open(`orders-0/${logName(offset(0))}`))!;
+  await file.write(batches, 0);
+  // This damages the second batch, whose header still confirms the offsets of the first.
+  await brokers.damage(2);
+  await brokers.cluster.clock.advance(10);
+  expect([await brokers.values(2), valuesOf(brokers.kept)]).toEqual([VALUES, expected]);
+  expect(brokers.notedLossyEpoch).toBe(row.lossyEpoch);
 });
 
 test("a removed replica supplies the records that no replica has intact", async () => {

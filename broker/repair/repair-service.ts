@@ -16,7 +16,7 @@ import type { Replica } from "../replication/replica.ts";
 import type { ReplicaManager } from "../replication/replica-manager.ts";
 import type { PendingCopies } from "../set-aside/pending-copies.ts";
 import type { RepairOutcome } from "../storage/repair/log-repair.ts";
-import type { BatchKeeper } from "../storage/repair/repair-attempt.ts";
+import type { BatchKeeper, RepairRequest } from "../storage/repair/repair-attempt.ts";
 import type { Source, Supply } from "../storage/repair/supply.ts";
 import { Pool } from "../tasks/pool.ts";
 import type { Service } from "../tasks/services.ts";
@@ -37,7 +37,7 @@ const BACKOFF: BackoffLimits = { minMs: 100, maxMs: 30_000 };
 export interface RepairHost extends Pick<SweepHost, "tasks" | "quarantine" | "onBug"> {
   readonly replicas: Pick<ReplicaManager, "me" | "clusterId" | "get" | "getByName" | "replicas">;
   readonly cluster: ClusterView & SweepHost["cluster"];
-  readonly stranded: Pick<PendingCopies, "read" | "startAfter" | "keep" | "reportWithin">;
+  readonly stranded: Pick<PendingCopies, "read" | "startAfter" | "keep" | "noteRow" | "reportWithin">;
 }
 
 /** Counters since the start of the broker. */
@@ -229,14 +229,26 @@ export class RepairService implements Service {
     // Repair gives up deleted records only below a stored log start, and a follower may not store one for minutes.
     if (!start.isSaved && job.tried.some(({ from }) => from < log.logStart)) start.save(() => job.task.retryNow());
     const follower = replica.isLeading ? undefined : { isInSync: this.#isInSync(replica) };
-    const keeper: BatchKeeper = {
-      keep: (batches) => this.#host.stranded.keep(replica, batches),
-      report: (range) => this.#host.stranded.reportWithin(replica, range),
-    };
-    const request = { sources, highWatermark, deletedEnd: start.propagated, skip: job.skip, follower, keeper };
-    const outcome = await log.repair.attempt({ ...request, stranded: this.#strandedSourcesOf(replica) });
+    const request = { sources, highWatermark, deletedEnd: start.propagated, skip: job.skip, follower };
+    const stranded = this.#strandedSourcesOf(replica);
+    const outcome = await log.repair.attempt({ ...request, ...this.#keepingOf(replica), stranded });
     job.skip = commonRanges(job.skip, log.damage.ranges);
     if (this.#state === "running") this.#report(replica, job, outcome);
+  }
+
+  #keepingOf(replica: Replica): Pick<RepairRequest, "keeper" | "mayLackRecords"> {
+    const { stranded } = this.#host;
+    const row = replica.rowOrNull;
+    const keeper: BatchKeeper = {
+      keep: async (batches) => {
+        await stranded.keep(replica, batches);
+        // The next row may have no `lossyEpoch` any more.
+        if (row !== null) stranded.noteRow(row);
+      },
+      report: (range) => stranded.reportWithin(replica, range),
+    };
+    const hasAllCommitted = this.#isInSync(replica) && replica.alignedEpoch === row?.leaderEpoch;
+    return { keeper, mayLackRecords: !hasAllCommitted || row?.lossyEpoch !== undefined };
   }
 
   /** The brokers most likely to respond come first. Null if the metadata does not list the partition. */

@@ -37,6 +37,7 @@ const seeds: readonly KnownSeed[] = [
   { seed: 270105073, story: "repair took another partition's batches from a pending copy of a misdirected page" },
   { seed: 168, story: "a marker that its coordinator had given up aborted a part of the producer's next transaction" },
   { seed: 351, story: "two batches around a gap confirmed each other's flipped epoch, which cost committed records" },
+  { seed: 270108167, story: "repair overwrote misplaced batches, the last copy of records after a power loss" },
   { seed: 13, isDense: true, story: "repair could never copy a segment that had an unreadable page" },
   { seed: 27, isDense: true, story: "a leader that had lost its log end rejected a producer's next sequence" },
   { seed: 131, isDense: true, story: "batches of another partition in a misdirected page passed for intact records" },

@@ -1,4 +1,5 @@
 import { expect, test } from "@jest/globals";
+import { TidemarkError } from "#base/errors.ts";
 import { offset } from "#base/ids.ts";
 import { baseOffsetOf } from "#protocol/records/record-batch.ts";
 import { DAMAGED_RANGES_NAME, logName } from "../files/file-names.ts";
@@ -57,6 +58,55 @@ test.each([
   };
   const { error } = await one.repairFrom([other], action === "a skip" ? one.log.damage.ranges : []);
   expect([error, kept]).toEqual([null, expected]);
+});
+
+/** Returns the base offsets that the keeper gets. */
+function keptBy(one: DamagedLog): number[] {
+  const kept: number[] = [];
+  one.keeper = {
+    keep: async (found) => void kept.push(...(await Array.fromAsync(found, (batch) => baseOffsetOf(batch, 0)))),
+    report: async () => undefined,
+  };
+  return kept;
+}
+
+/** A misdirected write has copied the batches 30 to 33 over the first ones. The log then lost its end, from 32 on. */
+async function withMisplacedBatches(): Promise<DamagedLog> {
+  const one = await logOf("a");
+  const batches = await one.batches();
+  const copied = one.disk.contentOf(FIRST)!.slice(batches[30]!.position, batches[34]!.position);
+  await one.during(one.log.truncateTo(offset(32)));
+  await (await one.disk.open(FIRST))!.write([copied], 0);
+  await one.scrub();
+  return one;
+}
+
+test.each([
+  { mayLackRecords: true, expected: [32, 33] },
+  { mayLackRecords: false, expected: [] },
+])("repair keeps the misplaced batches that the log lacks (%o)", async ({ mayLackRecords, expected }) => {
+  const one = Object.assign(await withMisplacedBatches(), { mayLackRecords });
+  const kept = keptBy(one);
+  await one.repairFrom([await logOf("a")]);
+  expect([kept, one.log.damage.ranges, one.log.logEnd]).toEqual([expected, [], 32]);
+});
+
+test("a repair that fails repeatedly keeps misplaced batches once", async () => {
+  const [one, other] = [Object.assign(await withMisplacedBatches(), { mayLackRecords: true }), await logOf("a")];
+  const kept = keptBy(one);
+  one.disk.onStep = (step) => {
+    if (step.startsWith(`write ${FIRST}`)) throw new TidemarkError("DISK_FULL", "no space left on the disk");
+  };
+  for (const _ of [1, 2]) expect((await one.repairFrom([other])).error).toMatchObject({ code: "DISK_FULL" });
+  expect(kept).toEqual([32, 33]);
+});
+
+test("a batch with a damaged base offset does not pass for a misplaced batch", async () => {
+  const one = Object.assign(await logOf("a"), { mayLackRecords: true });
+  one.disk.corrupt(FIRST, (await one.batches())[1]!.position + 6);
+  await one.scrub();
+  const kept = keptBy(one);
+  expect([(await one.repairFrom([await logOf("a")])).repaired, kept]).toEqual([[{ from: 1, to: 2 }], []]);
 });
 
 test("a first segment that is lost before the log's first checkpoint is damage, not a log start", async () => {

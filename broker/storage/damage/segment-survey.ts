@@ -1,4 +1,4 @@
-import { type LeaderEpoch, type Offset, plusRecords } from "#base/ids.ts";
+import { type LeaderEpoch, NO_EPOCH, type Offset, plusRecords } from "#base/ids.ts";
 import type { DiskFile } from "#ports/disk.ts";
 import { orUnreadable } from "#ports/stored-file.ts";
 import {
@@ -141,16 +141,44 @@ export async function* unconfirmedBatches(
   { start, end }: Gap,
   epochAt: Expected["epochAt"],
 ): AsyncGenerator<Uint8Array> {
-  const readable = zeroingUnreadable(file);
   const expected = { sizeBytes: end.position, endOffset: end.offset, epochAt };
+  for await (const { batch } of validBatches(zeroingUnreadable(file), { bad: start, expected })) yield batch;
+}
+
+/**
+ * The batches within a gap that have a valid CRC and later offsets than the gap. A misdirected write has copied them,
+ * from this partition or another. A neighbour must confirm the offsets, or a batch of the gap whose base offset is
+ * damaged would pass for one.
+ */
+export async function* misplacedBatches(file: ReadableFile, { start, end }: Gap): AsyncGenerator<Uint8Array> {
+  const readable = zeroingUnreadable(file);
+  // The search excludes this position and this offset.
+  const bad = { position: start.position - 1, offset: (end.offset - 1) as Offset };
+  const expected = { sizeBytes: end.position, endOffset: null, epochAt: () => NO_EPOCH };
+  let before: Place | undefined;
+  for await (const { position, batch } of validBatches(readable, { bad, expected })) {
+    const after = { position: position + batch.length, offset: plusRecords(lastOffsetOf(batch, 0), 1) };
+    const next = await readAt(readable, after.position, BATCH_HEADER_BYTES);
+    const isFollowed = next.length === BATCH_HEADER_BYTES && baseOffsetOf(next, 0) === after.offset;
+    if (isFollowed || (before?.position === position && before.offset === baseOffsetOf(batch, 0))) yield batch;
+    before = after;
+  }
+}
+
+/** The batches with a valid CRC that could follow a damaged batch. */
+async function* validBatches(
+  file: ReadableFile,
+  search: { bad: Place; expected: Expected },
+): AsyncGenerator<{ position: number; batch: Uint8Array }> {
   let readTo = 0;
-  for await (const position of plausiblePositions(readable, { bad: start, expected }, {})) {
-    const sizeBytes = sizeBytesOf(await readAt(readable, position, BATCH_HEADER_BYTES), 0);
-    if (position < readTo || sizeBytes < BATCH_HEADER_BYTES || position + sizeBytes > end.position) continue;
-    const batch = await readAt(readable, position, sizeBytes);
+  for await (const position of plausiblePositions(file, search, {})) {
+    const sizeBytes = sizeBytesOf(await readAt(file, position, BATCH_HEADER_BYTES), 0);
+    if (position < readTo || sizeBytes < BATCH_HEADER_BYTES || position + sizeBytes > search.expected.sizeBytes)
+      continue;
+    const batch = await readAt(file, position, sizeBytes);
     if (batch.length < sizeBytes || !hasValidCrc(batch, 0)) continue;
     readTo = position + sizeBytes;
-    yield batch;
+    yield { position, batch };
   }
 }
 

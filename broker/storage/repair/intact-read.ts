@@ -1,8 +1,21 @@
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
-import type { OffsetRange } from "#base/offset-ranges.ts";
-import { BATCH_HEADER_BYTES, baseOffsetOf, isPlaceholder, lastOffsetOf } from "#protocol/records/record-batch.ts";
-import { type Gap, nextGap, type Place, type ReadableFile, unconfirmedBatches } from "../damage/segment-survey.ts";
+import { type OffsetRange, overlaps } from "#base/offset-ranges.ts";
+import {
+  BATCH_HEADER_BYTES,
+  baseOffsetOf,
+  isPlaceholder,
+  lastOffsetOf,
+  leaderEpochOf,
+} from "#protocol/records/record-batch.ts";
+import {
+  type Gap,
+  misplacedBatches,
+  nextGap,
+  type Place,
+  type ReadableFile,
+  unconfirmedBatches,
+} from "../damage/segment-survey.ts";
 import type { LogCore } from "../log-core.ts";
 import { missing } from "../files/open-files.ts";
 import type { Segment } from "../segment.ts";
@@ -69,18 +82,46 @@ export async function findGap(
   return gap !== null && (gap.start.offset < to || gap.end.offset <= to) ? gap : null;
 }
 
-/** The `unconfirmedBatches` of a gap, without deleted records. `check` throws once the gap may be out of date. */
-export async function* readUnconfirmed(
+interface CheckedGap {
+  readonly gap: Gap;
+  /** Throws once the gap may be out of date. */
+  readonly check: () => void;
+}
+
+/** The `unconfirmedBatches` of a gap, without deleted records. */
+export function readUnconfirmed(
   log: LogCore,
   segment: Segment,
-  { gap, check }: { gap: Gap; check: () => void },
+  { gap, check }: CheckedGap,
+): AsyncGenerator<Uint8Array> {
+  const find = (file: ReadableFile) => unconfirmedBatches(file, gap, (offset) => log.epochs.epochAt(offset));
+  return readUndeleted(log, segment, { find, check });
+}
+
+/** The `misplacedBatches` of a gap of which the log has no intact copy, without deleted records. */
+export async function* readMisplaced(
+  log: LogCore,
+  segment: Segment,
+  { gap, check }: CheckedGap,
+): AsyncGenerator<Uint8Array> {
+  for await (const batch of readUndeleted(log, segment, { find: (file) => misplacedBatches(file, gap), check })) {
+    const offsets = { from: baseOffsetOf(batch, 0), to: plusRecords(lastOffsetOf(batch, 0), 1) };
+    const isInLog = offsets.to <= log.ends.logEnd && log.epochs.epochAt(offsets.from) === leaderEpochOf(batch, 0);
+    if (!isInLog || log.damage.ranges.some((range) => overlaps(range, offsets))) yield batch;
+  }
+}
+
+async function* readUndeleted(
+  log: LogCore,
+  segment: Segment,
+  { find, check }: { find: (file: ReadableFile) => AsyncIterable<Uint8Array>; check: () => void },
 ): AsyncGenerator<Uint8Array> {
   const read: ReadableFile["read"] = (target, position) =>
     log.turns.stable(async () => {
       check();
       return await withFile(log, segment, (file) => file.read(target, position));
     });
-  for await (const batch of unconfirmedBatches({ read }, gap, (offset) => log.epochs.epochAt(offset))) {
+  for await (const batch of find({ read })) {
     if (lastOffsetOf(batch, 0) >= log.ends.logStart && !isPlaceholder(batch, 0)) yield batch;
   }
 }

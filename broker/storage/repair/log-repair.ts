@@ -27,6 +27,8 @@ export class LogRepair {
   readonly #log: RebuildingLog;
   /** Offsets that the last attempt wrote and that were still damaged afterwards, as on a bad sector. */
   #unwritable: OffsetRanges = [];
+  /** Damaged offsets whose misplaced batches were kept. A repair that keeps failing must not fill the disk. */
+  #searched: OffsetRanges = [];
   readonly #oneAtATime = new Semaphore(1);
 
   constructor(log: RebuildingLog, core: LogCore) {
@@ -64,7 +66,7 @@ export class LogRepair {
   }
 
   async #attempt(request: RepairRequest): Promise<RepairOutcome> {
-    const attempt = new RepairAttempt(this, { ...request, unwritable: this.#unwritable });
+    const attempt = new RepairAttempt(this, { ...request, unwritable: this.#unwritable, searched: this.#searched });
     const eraseError = await outcomeOf(() => attempt.eraseForeign());
     const { ranges } = this.core.damage;
     const error = (await outcomeOf(() => attempt.run(ranges))) ?? eraseError;
@@ -72,6 +74,7 @@ export class LogRepair {
     const stillDamaged = (some: OffsetRanges): OffsetRanges => commonRanges(some, this.core.damage.ranges);
     const { result } = attempt;
     this.#unwritable = stillDamaged(result.repaired);
+    this.#searched = stillDamaged(attempt.searched);
     return { ...result, unavailable: stillDamaged(result.unavailable), error: error ?? verifyError };
   }
 

@@ -9,7 +9,7 @@ import { leaveToStore } from "../remote/local-start.ts";
 import { type Segment, segmentHolding } from "../segment.ts";
 import { foreignBytesBefore } from "./foreign-batches.ts";
 import { type FetchedRun, GapFill, type Hole } from "./gap-fill.ts";
-import { findGap, readUnconfirmed } from "./intact-read.ts";
+import { findGap, readMisplaced, readUnconfirmed } from "./intact-read.ts";
 import { rewritePrefix } from "./prefix-rewrite.ts";
 import { SegmentEditor } from "./segment-editor.ts";
 import { type Receiver, SourceCursor } from "./source-cursor.ts";
@@ -41,6 +41,8 @@ export interface RepairRequest {
   readonly follower?: { readonly isInSync: boolean } | undefined;
   /** Omitted: only the quarantine keeps the bytes of a gap. */
   readonly keeper?: BatchKeeper | undefined;
+  /** The log may lack committed records, so the keeper also gets misplaced batches. Omitted: false. */
+  readonly mayLackRecords?: boolean;
 }
 
 export interface RepairResult {
@@ -63,6 +65,8 @@ interface RepairedLog {
 interface AttemptRequest extends RepairRequest {
   /** Offsets that must not be written in place. */
   readonly unwritable: OffsetRanges;
+  /** The `searched` of the last attempt. */
+  readonly searched?: OffsetRanges;
 }
 
 interface Located {
@@ -74,6 +78,8 @@ interface Located {
 export class RepairAttempt {
   readonly result: RepairResult = { repaired: [], repairedBytes: 0, unavailable: [], skipped: [] };
   readonly editor: SegmentEditor;
+  /** The gaps whose misplaced batches the keeper has. */
+  searched: OffsetRanges;
   readonly #repair: RepairedLog;
   readonly #log: LogCore;
   readonly #request: AttemptRequest;
@@ -92,6 +98,7 @@ export class RepairAttempt {
     this.#repair = repair;
     this.#log = log;
     this.#request = request;
+    this.searched = request.searched ?? [];
     this.editor = new SegmentEditor(log, repair.compaction);
     this.#receiver = {
       firstOffset: log.segments[0]!.baseOffset,
@@ -257,6 +264,16 @@ export class RepairAttempt {
     this.#kept = withRange(this.#kept, offsets);
   }
 
+  /** The originals of the batches that a misdirected write has copied into a gap may be lost on every replica. */
+  async #keepMisplaced({ segment, gap }: Located): Promise<void> {
+    const { keeper, mayLackRecords } = this.#request;
+    const offsets = { from: gap.start.offset, to: gap.end.offset };
+    // An overwrite always destroys offsets, so a gap without any has another cause.
+    if (mayLackRecords !== true || offsets.from === offsets.to || covers(this.searched, offsets)) return;
+    await keeper?.keep(readMisplaced(this.#log, segment, { gap, check: () => this.editor.check(segment) }));
+    this.searched = withRange(this.searched, offsets);
+  }
+
   /** One for each leader epoch. */
   #placeholders({ from, to }: OffsetRange): Uint8Array[] {
     const { epochs } = this.#log;
@@ -298,6 +315,7 @@ export class RepairAttempt {
   async #patch({ segment, gap }: Located, batches: readonly Uint8Array[]): Promise<void> {
     const offsets = { from: gap.start.offset, to: gap.end.offset };
     const mayOverwrite = !this.#request.unwritable.some((range) => overlaps(range, offsets));
+    await this.#keepMisplaced({ segment, gap });
     this.#written = await this.editor.patch(segment, gap, { batches, mayOverwrite });
   }
 

@@ -20,6 +20,7 @@ export interface StoredBatch {
 export class DamagedLog extends LogFixture {
   isDown = false;
   keeper: BatchKeeper | undefined;
+  mayLackRecords = false;
 
   static async replicas(count: number, config: Partial<LogConfig>): Promise<DamagedLog[]> {
     const logs = Array.from({ length: count }, () => new DamagedLog(config));
@@ -80,7 +81,8 @@ export class DamagedLog extends LogFixture {
   repairFrom(others: readonly DamagedLog[], skip: OffsetRanges = []): Promise<RepairOutcome> {
     const sources = others.filter((other) => other !== this).map(({ source }) => source);
     const { logEnd: highWatermark, logStart: deletedEnd } = this.log;
-    return this.during(this.log.repair.attempt({ sources, highWatermark, deletedEnd, skip, keeper: this.keeper }));
+    const { keeper, mayLackRecords } = this;
+    return this.during(this.log.repair.attempt({ sources, highWatermark, deletedEnd, skip, keeper, mayLackRecords }));
   }
 
   /** What a `read_committed` consumer sees, as "offset:value". */
