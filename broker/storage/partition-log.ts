@@ -24,7 +24,7 @@ import { type VerifiedSegment, type VerifyHooks, verifySegment } from "./damage/
 import { faultOfRun, type FollowerAppend, placeOf, runEnd } from "./write/follower-run.ts";
 import type { EpochEnd } from "./leader-epoch-cache.ts";
 import { LogCompaction } from "./compaction/log-compaction.ts";
-import { type LogConfig, mustSync } from "./log-config.ts";
+import type { LogConfig } from "./log-config.ts";
 import { LogFolder } from "./log-folder.ts";
 import { LogCore, type LogListener } from "./log-core.ts";
 import type { LogEnds } from "./log-ends.ts";
@@ -87,10 +87,7 @@ export class PartitionLog {
       const fields = { folder: folder.path, offsets: describeRanges(ranges), foundBy: "recovery" };
       options.logger.error("replica has damaged records", fields);
     }
-    if (log.recoveryPoint < log.logEnd) {
-      if (mustSync(options.config)) await log.flush();
-      else if (loaded.areEpochsDirty) await log.#core.saveRecoveredEpochs(loaded);
-    }
+    if (log.recoveryPoint < log.logEnd) await log.#core.syncRecovered(loaded);
     return { log, recovery: loaded.recovery };
   }
 

@@ -80,10 +80,11 @@ export async function nextGap(
   return { start: bad, end: (await nextIntact(readable, { bad, expected }, hooks)) ?? end };
 }
 
-async function endOfIntact(
+/** Where the intact batches from `start` on end. */
+export async function endOfIntact(
   file: ReadableFile,
   { start, expected }: { start: Place; expected: Expected },
-  hooks: SurveyHooks,
+  hooks: SurveyHooks = {},
 ): Promise<Place> {
   const block = new ScanBlock(BLOCK_BYTES);
   let { position, offset } = start;

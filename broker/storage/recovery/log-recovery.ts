@@ -33,7 +33,7 @@ import { readLogDirectory, type RecoveryOptions } from "./log-directory.ts";
 import { createLostSegment, createSegment, putFilesAway } from "./log-files.ts";
 import { UNLIMITED } from "./decide/log-marks.ts";
 import { retryingReads } from "./retried-reads.ts";
-import { gapsAtEnd, truncateFile } from "./segment-end.ts";
+import { endsAt, gapsAtEnd, truncateFile } from "./segment-end.ts";
 import { confirmedEpochs } from "./stored-epochs.ts";
 import { type LogEnd, strandedBatches } from "./stranded-batches.ts";
 import { rewriteTail } from "./tail-rewrite.ts";
@@ -141,7 +141,8 @@ class LogRecovery {
   async #rewriteUnsynced(): Promise<boolean> {
     const { mustRewrite, trusted, checkpoint } = this.#log;
     const syncedEnd = higherOffset(trusted, checkpoint?.syncedEnd ?? trusted);
-    const from = mustRewrite ? trusted : mustSync(this.#options.config) ? syncedEnd : UNLIMITED;
+    const isDue = mustSync(this.#options.config) && !(await endsAt(this.#folder, this.#active, syncedEnd));
+    const from = mustRewrite ? trusted : isDue ? syncedEnd : UNLIMITED;
     if (from !== UNLIMITED) await rewriteTail(this.#folder, this.#segments, from);
     // The fsync may also have been that of a repair, whose range stays stored until its batches are synced.
     for (const [index, segment] of this.#segments.entries()) {

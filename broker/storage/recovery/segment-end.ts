@@ -1,7 +1,7 @@
-import { type Offset, plusRecords } from "#base/ids.ts";
+import { NO_EPOCH, type Offset, plusRecords } from "#base/ids.ts";
 import { orUnreadable } from "#ports/stored-file.ts";
-import { confirmedPlace, startOf } from "../damage/indexed-place.ts";
-import { type Gap, surveySegment } from "../damage/segment-survey.ts";
+import { confirmedPlace, placeBefore, startOf } from "../damage/indexed-place.ts";
+import { endOfIntact, type Gap, surveySegment, zeroingUnreadable } from "../damage/segment-survey.ts";
 import { logName } from "../files/file-names.ts";
 import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogFolder } from "../log-folder.ts";
@@ -27,6 +27,17 @@ export async function gapsAtEnd(
     const indexed = entry === null || entry.offset >= endOffset ? null : await confirmedPlace(file, entry);
     return await surveySegment(file, { start: indexed ?? first, expected });
   });
+}
+
+/** Whether the file ends with the batch below `endOffset`. It does not verify leader epochs. */
+export async function endsAt({ shared }: LogFolder, segment: Segment, endOffset: Offset): Promise<boolean> {
+  if (segment.isEmpty || segment.baseOffset >= endOffset) return segment.isEmpty && segment.baseOffset === endOffset;
+  const start = await placeBefore(shared, segment, endOffset);
+  const expected = { sizeBytes: segment.sizeBytes, endOffset, epochAt: () => NO_EPOCH };
+  const end = await shared.files.useExisting(segment.path, (file) =>
+    endOfIntact(zeroingUnreadable(file), { start, expected }),
+  );
+  return end.position === segment.sizeBytes && end.offset === endOffset;
 }
 
 /** Reads the file directly: the index itself is loaded and verified at its first use. */

@@ -33,6 +33,8 @@ export class EpochFiles {
   #copiedVersion = -1;
   /** The version for which `prepareWrite` has completed. */
   #writableVersion = -1;
+  /** The version that recovery has found in both files; −1 if it has not. */
+  readonly #recoveredVersion: number;
   /** What the checkpoint has. Null if that is unknown. */
   #checkpointed: LeaderEpochCache | null;
   /** What an earlier process has left only in the copy. It may not have synced it. */
@@ -45,6 +47,7 @@ export class EpochFiles {
   constructor(log: EpochLog, { areEpochsDirty, checkpointedEpochs, unsavedEpochs }: RecoveredState) {
     this.#log = log;
     this.areDirty = areEpochsDirty;
+    this.#recoveredVersion = areEpochsDirty ? -1 : log.epochs.version;
     this.#checkpointed = checkpointedEpochs ?? null;
     if (unsavedEpochs === undefined) return;
     this.#inherited = { epochs: unsavedEpochs, version: unsavedEpochs.equals(log.epochs) ? log.epochs.version : -1 };
@@ -99,6 +102,7 @@ export class EpochFiles {
    */
   async sync(): Promise<void> {
     const { version } = this.#log.epochs;
+    if (version === this.#recoveredVersion) return;
     while (this.#savedVersion < version && !this.#isKeptInCopy(version)) await this.#nextStep();
   }
 
