@@ -283,3 +283,20 @@ test.each([
   for (const offsets of recoveries) await pending.keep(NAME, batchesAt(offsets));
   expect(valuesOf(await pending.read(NAME, offset(3))).join("")).toBe(supplied);
 });
+
+test("a copy that fails halfway leaves nothing behind for its retries to repeat", async () => {
+  const disk = new MemoryDisk();
+  const { pending, copies } = await start(disk);
+  disk.onStep = (step) => {
+    if (step.startsWith("write") && step.includes(logName(offset(40)))) throw new TidemarkError("DISK_FULL", "full");
+  };
+  async function* outOfOrder() {
+    for (const at of [5000, 5001, 40, 41]) {
+      const batch = Buffer.from(batchOf(["x"]));
+      batch.writeUInt32BE(at, 4);
+      yield batch;
+    }
+  }
+  await expect(pending.keep(NAME, outOfOrder())).rejects.toThrow("cannot set aside");
+  expect(await copies()).toEqual({ pending: 0, reported: "" });
+});

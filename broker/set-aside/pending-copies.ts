@@ -98,14 +98,18 @@ export class PendingCopies {
   async keep({ topic, topicId, partition }: StoredName, batches: AsyncIterable<StrandedBatch>): Promise<void> {
     const { disk, logger } = this.#host;
     const newOrigin = () => ({ topicId, partition, atMs: this.#uniqueTimeMs(), reason: "pending" as const });
+    const added: PendingCopy[] = [];
     try {
       for await (const name of writePending(disk, batches, newOrigin)) {
-        this.#add({ ...name, loss: NO_LOSS });
+        added.push({ ...name, loss: NO_LOSS });
+        this.#add(added.at(-1)!);
         const fields = { topic, partition, from: name.from, to: name.to };
         logger.info("copied the intact batches after a gap before removing them from the log", fields);
       }
     } catch (error) {
       if (!isTidemarkError(error)) throw error;
+      // The caller keeps the originals, and each of its retries would copy them again.
+      for (const copy of added) await this.#settle(copy, async () => "release");
       // DISK_FULL would stop the broker, whose other partitions may free space.
       const why = `cannot set aside possibly committed records: ${error.message}`;
       throw new TidemarkError("DISK_FAILED", why, { cause: error });

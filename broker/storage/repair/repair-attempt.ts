@@ -268,7 +268,7 @@ export class RepairAttempt {
   async #keepMisplaced({ segment, gap }: Located): Promise<void> {
     const { keeper, mayLackRecords } = this.#request;
     const offsets = { from: gap.start.offset, to: gap.end.offset };
-    // An overwrite always destroys offsets, so a gap without any has another cause.
+    // A misdirected write destroys offsets, so a gap without offsets is not one.
     if (mayLackRecords !== true || offsets.from === offsets.to || covers(this.searched, offsets)) return;
     await keeper?.keep(readMisplaced(this.#log, segment, { gap, check: () => this.editor.check(segment) }));
     this.searched = withRange(this.searched, offsets);
