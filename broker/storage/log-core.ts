@@ -252,12 +252,10 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog, LinkedLog {
     });
   }
 
-  /**
-   * A synced log syncs the records that recovery has found. A flush would delay startup by nine files for each log.
-   * The next write would save the epochs too, but an idle log would depend on one unsynced file until then. A save that
-   * a kill has interrupted resumes in the background, so that startup does not wait for three fsyncs per log.
-   */
+  /** Makes durable what recovery has found. A flush would also sync indexes and a snapshot, which delays startup. */
   async syncRecovered({ areEpochsDirty, mayResumeEpochSave = false, recovery }: LoadedLog): Promise<void> {
+    // Without a save, an idle log would depend on one unsynced file until its next write. A save that a kill has
+    // interrupted resumes in the background, so that startup does not wait for three fsyncs per log.
     if (areEpochsDirty && mayResumeEpochSave && !recovery.isDamaged) this.#mustResumeEpochSave = true;
     else if (areEpochsDirty) await unlessFull(this.epochFiles.save());
     if (mustSync(this.config) && !(await this.syncTo(this.ends.logEnd))) throw this.failure;

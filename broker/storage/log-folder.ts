@@ -296,10 +296,7 @@ export class LogFolder {
     return content === null ? null : LeaderEpochCache.decode(content);
   }
 
-  /**
-   * Overwrites the copy of the epochs in place, without a sync: a lost or torn copy only leaves the checkpoint
-   * unverified.
-   */
+  /** Overwrites the copy of the epochs in place, without a sync. A power loss can tear it: see EpochFiles. */
   async writeEpochsCopy(epochs: LeaderEpochCache): Promise<void> {
     await this.#overwriteEpochsCopy(epochs, {});
   }

@@ -579,11 +579,12 @@ export class PartitionLog {
 
   /** The summary with which the next process opens this closed log. Null if that process must read the directory. */
   async summary(): Promise<LogSummary | null> {
-    const { isClosed, failure, folder, segments, epochs, producers, persistence } = this.#core;
+    const { isClosed, failure, folder, segments, epochs, epochFiles, producers, persistence, tiers } = this.#core;
     if (!isClosed || failure !== null || !this.isFlushed) return null;
     if (producers.gap !== null || this.damage.ranges.length > 0) return null;
     const { supersededEnd } = this.compaction;
     const { snapshots } = persistence;
-    return await summaryOf(folder, { segments, epochs, producers, snapshots, supersededEnd, tiers: this.#core.tiers });
+    const stored = { checkpointedEpochs: epochFiles.checkpointed, snapshots, supersededEnd, tiers };
+    return await summaryOf(folder, { segments, epochs, producers, ...stored });
   }
 }

@@ -378,7 +378,7 @@ export class DataFolder {
         this.#noteLost([folder]);
         return { topicId, refusal: null };
       }
-      // The file is synced only with the first records, so a power failure may leave a new log without it.
+      // The file is synced only with the first leader epochs, so a power failure may leave a new log without it.
       const wasSynced = hasSyncedId(await this.#disk.list(folder));
       if (wasSynced) this.#logger.warn(DAMAGED_FILE, { file: path, problem: "the topic id is damaged or missing" });
       await replaceFile(this.#disk, path, encodePartitionMetadata(expected));

@@ -1,5 +1,13 @@
 import { NO_ITEMS } from "#base/empty.ts";
-import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset, type TimestampMs } from "#base/ids.ts";
+import {
+  FIRST_OFFSET,
+  higherOffset,
+  type LeaderEpoch,
+  lowerOffset,
+  NO_EPOCH,
+  type Offset,
+  type TimestampMs,
+} from "#base/ids.ts";
 import {
   CHECKED_SUFFIX,
   EPOCHS_NAME,
@@ -30,6 +38,8 @@ export interface LogSummary {
   /** Of the last segment: the entries in its indexes, and its greatest timestamp. */
   readonly active: readonly [offsetEntries: number, timeEntries: number, timestampMs: TimestampMs, offset: Offset];
   readonly epochs: readonly (readonly [epoch: LeaderEpoch, start: Offset])[];
+  /** An epoch without records that `leader-epoch-checkpoint` also has. */
+  readonly emptyEpoch?: LeaderEpoch;
   readonly snapshots: readonly Offset[];
   /** Their snapshot in base64. "": there are none. Null: there are too many. */
   readonly producers: string | null;
@@ -43,7 +53,10 @@ const isPlainName = (name: string): boolean =>
   /\.(log|index|timeindex|snapshot)$/.test(name) ||
   [EPOCHS_NAME, INDEX_CHECKSUMS_NAME, METADATA_NAME, REMOTE_STATE_NAME, SUPERSEDED_NAME].includes(name);
 
-type ClosedLog = Pick<LoadedLog, "segments" | "epochs" | "producers" | "snapshots" | "supersededEnd" | "tiers">;
+type ClosedLog = Pick<
+  LoadedLog,
+  "segments" | "epochs" | "checkpointedEpochs" | "producers" | "snapshots" | "supersededEnd" | "tiers"
+>;
 
 /** Null where recovery has work to do: files to remove, marks to read, or aborted transactions to check. */
 export async function summaryOf(folder: LogFolder, log: ClosedLog): Promise<LogSummary | null> {
@@ -58,11 +71,14 @@ export async function summaryOf(folder: LogFolder, log: ClosedLog): Promise<LogS
   const isWhole =
     names.includes(METADATA_NAME) && names.filter((name) => name.endsWith(".log")).length === stored.length;
   if (!isWhole || !names.every(isPlainName)) return null;
+  const epochs = log.epochs.entries().filter(([, start]) => start < logEnd);
+  const storedEpoch = log.checkpointedEpochs?.latest ?? NO_EPOCH;
   return {
     logEnd,
     segments: stored.map(({ baseOffset, sizeBytes }) => [baseOffset, sizeBytes]),
     active: [offsetIndex.file.count, timeIndex.file.count, maxTimestamp.timestampMs, maxTimestamp.offset],
-    epochs: log.epochs.entries().filter(([, start]) => start < logEnd),
+    epochs,
+    ...(storedEpoch > (epochs.at(-1)?.[0] ?? NO_EPOCH) ? { emptyEpoch: storedEpoch } : {}),
     snapshots,
     producers: textOf(log.producers),
     supersededEnd,
@@ -99,6 +115,8 @@ export async function restoreLog(
   const segments = holdsRecords ? segmentsOf(folder, summary, nowMs) : [folder.newSegment(logEnd, nowMs)];
   const epochs = new LeaderEpochCache();
   for (const [epoch, start] of summary.epochs) epochs.assign(epoch, start);
+  const checkpointedEpochs = epochs.copy();
+  if (summary.emptyEpoch !== undefined) checkpointedEpochs.assign(summary.emptyEpoch, logEnd);
   return {
     segments,
     epochs,
@@ -108,7 +126,7 @@ export async function restoreLog(
     tiers,
     recoveryPoint: logEnd,
     areEpochsDirty: false,
-    checkpointedEpochs: epochs.copy(),
+    checkpointedEpochs,
     cut: null,
     damaged: NO_ITEMS,
     cleanedEnd: lowerOffset(checkpoint.cleanedEnd ?? FIRST_OFFSET, logEnd),

@@ -22,6 +22,7 @@ test("after a crash, a synced log that ends at its synced end opens without an f
   expect(await syncedAtStart(3)).toEqual(new Set());
 });
 
-test("after a crash, a synced log syncs only the segment and the directory of its later records", async () => {
-  expect(await syncedAtStart(2)).toEqual(new Set(["sync orders-0/00000000000000000000.log", "syncFolder orders-0"]));
+test("after a crash, a synced log syncs its later records without a flush", async () => {
+  const files = ["sync orders-0/00000000000000000000.log", "sync orders-0/leader-epoch-checkpoint.checked"];
+  expect(await syncedAtStart(2)).toEqual(new Set([...files, "syncFolder orders-0"]));
 });

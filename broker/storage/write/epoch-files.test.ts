@@ -7,6 +7,7 @@ import { FOLDER, LogFixture, seededRandom } from "../testing/log-fixture.ts";
 const COPY = EPOCHS_NAME + CHECKED_SUFFIX;
 const SEGMENT = logName(offset(0));
 const POWER_LOSS = { hasPageCache: false, isOfThisVersion: true };
+const KILL = { hasPageCache: true, isOfThisVersion: true };
 
 /** Other logs keep the background save of the epochs waiting. */
 const holdBackgroundSaves = ({ shared }: LogFixture) => void shared.epochSaves.pass(() => new Promise(() => undefined));
@@ -64,7 +65,7 @@ async function acknowledgedBeforePowerLoss({ stepsToLive, seed }: { stepsToLive:
     fixture.log.startEpoch(leaderEpoch(100));
     await append(fixture);
     fixture.disk.crash({ losesPageCache: false });
-    await open({ hasPageCache: true, isOfThisVersion: true });
+    await open(KILL);
     await append(fixture, 101);
   } catch (error) {
     if (steps <= stepsToLive) throw error;
@@ -109,4 +110,131 @@ test("batches that replace those of a later epoch are no damage after a power lo
   await fixture.open(POWER_LOSS);
   expect(epochsOf(fixture)).toEqual([0, 0, 5, 5]);
   expect(fixture.recovery.isDamaged).toBe(false);
+});
+
+const stateOf = (fixture: LogFixture) => ({ epochs: epochsOf(fixture), isDamaged: fixture.recovery.isDamaged });
+
+/** Power fails when the copy has epoch 7, but the segment lacks its batch. */
+async function withEmptyEpochInCopy() {
+  const fixture = await logOf(1, [5, 5]);
+  holdBackgroundSaves(fixture);
+  fixture.disk.onStep = (step) => {
+    if (step.startsWith(`write ${FOLDER}/${SEGMENT}`)) throw new Error("no power");
+  };
+  await append(fixture, 7).catch(() => undefined);
+  fixture.disk.onStep = () => undefined;
+  await (await fixture.disk.open(`${FOLDER}/${COPY}`))!.sync();
+  fixture.disk.crash({ losesPageCache: true });
+  await fixture.open(POWER_LOSS);
+  expect(stateOf(fixture)).toEqual({ epochs: [5, 5], isDamaged: false });
+  holdBackgroundSaves(fixture);
+  return fixture;
+}
+
+test("an acknowledged batch survives although the copy had a later epoch without records", async () => {
+  const fixture = await withEmptyEpochInCopy();
+  await append(fixture, 5);
+  expect(fixture.log.ackableEnd).toBe(3);
+  fixture.disk.crash({ losesPageCache: true });
+  await fixture.open(POWER_LOSS);
+  expect(stateOf(fixture)).toEqual({ epochs: [5, 5, 5], isDamaged: false });
+});
+
+test("so does a batch that recovery makes ackable after a kill", async () => {
+  const fixture = await withEmptyEpochInCopy();
+  fixture.disk.onStep = (step) => {
+    if (step.startsWith("sync")) throw new Error("killed");
+  };
+  await append(fixture, 5).catch(() => undefined);
+  fixture.disk.onStep = () => undefined;
+  fixture.disk.crash({ losesPageCache: false });
+  await fixture.open(KILL);
+  expect(fixture.log.ackableEnd).toBe(3);
+  fixture.disk.crash({ losesPageCache: true });
+  await fixture.open(POWER_LOSS);
+  expect(stateOf(fixture)).toEqual({ epochs: [5, 5, 5], isDamaged: false });
+});
+
+async function afterCleanStop(flushMessages: number) {
+  const fixture = await logOf(flushMessages, [5, 5]);
+  fixture.log.startEpoch(leaderEpoch(7));
+  await fixture.log.flush();
+  await fixture.log.close();
+  const summary = (await fixture.log.summary())!;
+  expect(summary).toBeTruthy();
+  const checkpoint = { ...fixture.checkpoint, isVerified: true };
+  await fixture.open({ checkpoint, summary, isCleanStart: true, isOfThisVersion: true });
+  holdBackgroundSaves(fixture);
+  return { fixture, checkpoint };
+}
+
+test("acknowledged batches survive although a clean shutdown had stored a later epoch without records", async () => {
+  const { fixture, checkpoint } = await afterCleanStop(1);
+  await append(fixture, 5, 5, 5);
+  expect(fixture.log.ackableEnd).toBe(5);
+  fixture.disk.crash({ losesPageCache: true });
+  await fixture.open({ ...POWER_LOSS, checkpoint });
+  expect(stateOf(fixture)).toEqual({ epochs: [5, 5, 5, 5, 5], isDamaged: false });
+});
+
+test("unsynced batches are no damage although a clean shutdown had stored a later epoch without records", async () => {
+  const { fixture, checkpoint } = await afterCleanStop(Number.MAX_SAFE_INTEGER);
+  await append(fixture, 5, 5, 5);
+  const records = fixture.disk.contentOf(`${FOLDER}/${SEGMENT}`)!.slice();
+  fixture.disk.crash({ losesPageCache: true });
+  await putFile(fixture.disk, SEGMENT, records);
+  await fixture.open({ ...POWER_LOSS, checkpoint });
+  expect(stateOf(fixture)).toEqual({ epochs: [5, 5, 5, 5, 5], isDamaged: false });
+});
+
+async function seedsThatLose(run: (seed: number) => Promise<LogFixture>, expected: number[]) {
+  const lost: number[] = [];
+  for (let seed = 0; seed < 24; seed++) {
+    const { epochs } = stateOf(await run(seed));
+    if (JSON.stringify(epochs.slice(0, expected.length)) !== JSON.stringify(expected)) lost.push(seed);
+  }
+  return lost;
+}
+
+test("an acknowledged batch survives a kill before a directory fsync, and then a power loss", async () => {
+  const run = async (seed: number) => {
+    const fixture = await logOf(1, [1, 1]);
+    fixture.disk.onStep = (step) => {
+      if (step === `syncFolder ${FOLDER}`) throw new Error("killed");
+    };
+    const gate = Promise.withResolvers<void>();
+    void fixture.shared.epochSaves.pass(() => gate.promise);
+    await append(fixture, 2);
+    expect(fixture.log.ackableEnd).toBe(3);
+    const checkpoint = { ...fixture.checkpoint, syncedEnd: fixture.log.syncedEnd };
+    gate.resolve();
+    await fixture.clock.advance(0);
+    fixture.disk.onStep = () => undefined;
+    fixture.disk.crash({ losesPageCache: false });
+    await fixture.open({ ...KILL, checkpoint });
+    fixture.disk.onStep = (step) => {
+      if (step.startsWith(`write ${FOLDER}/${SEGMENT}`)) throw new Error("no power");
+    };
+    await append(fixture, 3).catch(() => undefined);
+    fixture.disk.onStep = () => undefined;
+    fixture.disk.crash({ losesPageCache: true, random: seededRandom(seed) });
+    await fixture.open({ ...POWER_LOSS, checkpoint });
+    return fixture;
+  };
+  expect(await seedsThatLose(run, [1, 1, 2])).toEqual([]);
+});
+
+test("a batch that was acknowledged as synced survives after syncing is turned off", async () => {
+  const run = async (seed: number) => {
+    const fixture = await logOf(1, [1, 1]);
+    holdBackgroundSaves(fixture);
+    await append(fixture, 2);
+    expect(fixture.log.ackableEnd).toBe(3);
+    fixture.log.configure({ ...fixture.config, flushMessages: Number.MAX_SAFE_INTEGER });
+    await append(fixture, 3);
+    fixture.disk.crash({ losesPageCache: true, random: seededRandom(seed) });
+    await fixture.open(POWER_LOSS);
+    return fixture;
+  };
+  expect(await seedsThatLose(run, [1, 1, 2])).toEqual([]);
 });

@@ -24,37 +24,38 @@ export class EpochFiles {
   readonly #log: EpochLog;
   /** Whether the epochs of records differ from those in the files. */
   areDirty: boolean;
-  /**
-   * The version that is durable in both files; −1 before this process has saved one. Epochs are only saved with
-   * records: recovery forgets epochs without a record, and every restart begins one in every log.
-   */
+  /** The version that is durable in both files; −1 before this process has saved one. */
   #savedVersion = -1;
   /** The version that the copy has in the page cache; −1 before this process has written it. */
   #copiedVersion = -1;
   /** The version for which `prepareWrite` has completed. */
   #writableVersion = -1;
-  /** The version that recovery has found in both files; −1 if it has not. */
-  readonly #recoveredVersion: number;
-  /** What the checkpoint has. Null if that is unknown. */
+  /** What the checkpoint has. Null if it is missing or damaged. */
   #checkpointed: LeaderEpochCache | null;
   /** What an earlier process has left only in the copy. It may not have synced it. */
   #inherited: Snapshot | null = null;
   /** What the first step of a save has synced, until the second step ends. */
   #halfSaved: Snapshot | null = null;
+  /** Only the copy may have the epoch of a batch that was acknowledged as synced, even if syncing has since ended. */
+  #isCopyRequired = false;
   #step: Promise<void> | null = null;
   #copying: Promise<void> | null = null;
 
   constructor(log: EpochLog, { areEpochsDirty, checkpointedEpochs, unsavedEpochs }: RecoveredState) {
     this.#log = log;
     this.areDirty = areEpochsDirty;
-    this.#recoveredVersion = areEpochsDirty ? -1 : log.epochs.version;
-    this.#checkpointed = checkpointedEpochs ?? null;
+    this.#checkpointed = checkpointedEpochs;
     if (unsavedEpochs === undefined) return;
+    this.#isCopyRequired = mustSync(log.config);
     this.#inherited = { epochs: unsavedEpochs, version: unsavedEpochs.equals(log.epochs) ? log.epochs.version : -1 };
   }
 
   get mustSave(): boolean {
     return this.#savedVersion !== this.#log.epochs.version;
+  }
+
+  get checkpointed(): LeaderEpochCache | null {
+    return this.#checkpointed;
   }
 
   get isCopying(): boolean {
@@ -70,9 +71,10 @@ export class EpochFiles {
   }
 
   async prepareWrite(): Promise<void> {
-    const { epochs } = this.#log;
+    const { epochs, folder } = this.#log;
+    if (this.#mustSyncDirectoryFirst) await folder.syncEntries();
     while (this.#copiedVersion !== epochs.version || this.#hasLowerEpochs) {
-      if (this.#hasLowerEpochs || (this.#copying === null && this.#mustKeepCopy)) await this.#nextStep();
+      if (this.#hasLowerEpochs || (this.#copying === null && this.#mustCheckpointFirst)) await this.#nextStep();
       else await this.#copy();
     }
     this.#writableVersion = epochs.version;
@@ -85,9 +87,15 @@ export class EpochFiles {
     return stored.some(([epoch, start]) => epochs.epochAt(start) >= 0 && epochs.epochAt(start) < epoch);
   }
 
-  /** A power loss can tear an overwrite, and only the copy may have the epoch of an acknowledged batch. */
-  get #mustKeepCopy(): boolean {
-    return mustSync(this.#log.config) && (this.#step ?? this.#halfSaved ?? this.#inherited) !== null;
+  /** A power loss can tear an overwrite of the copy, so the checkpoint must have the copy's epochs before that. */
+  get #mustCheckpointFirst(): boolean {
+    const isUnsaved = (this.#step ?? this.#halfSaved ?? this.#inherited) !== null;
+    return isUnsaved && (this.#isCopyRequired || mustSync(this.#log.config));
+  }
+
+  /** For the same reason: an earlier process may have renamed the checkpoint without syncing the directory. */
+  get #mustSyncDirectoryFirst(): boolean {
+    return this.#copiedVersion < 0 && (this.#checkpointed?.size ?? 0) > 0 && mustSync(this.#log.config);
   }
 
   /** Makes the current epochs durable in both files. */
@@ -102,16 +110,16 @@ export class EpochFiles {
    */
   async sync(): Promise<void> {
     const { version } = this.#log.epochs;
-    if (version === this.#recoveredVersion) return;
-    while (this.#savedVersion < version && !this.#isKeptInCopy(version)) await this.#nextStep();
+    while (this.#savedVersion < version && !this.#isSyncedInCopy(version)) await this.#nextStep();
+    this.#isCopyRequired ||= this.#savedVersion < version;
   }
 
-  #isKeptInCopy(version: number): boolean {
+  #isSyncedInCopy(version: number): boolean {
     const isUnchanged = this.#halfSaved?.version === this.#copiedVersion && this.#copying === null;
     return mustSync(this.#log.config) && isUnchanged && this.#copiedVersion >= version;
   }
 
-  /** Writes the checkpoint, whatever it is believed to hold. */
+  /** Like `save`, also if the current epochs count as saved. */
   async write(): Promise<void> {
     while (this.#step !== null) await this.#step;
     this.areDirty = false;
@@ -119,7 +127,7 @@ export class EpochFiles {
     await this.save();
   }
 
-  /** Writes both files, whatever they are believed to hold. */
+  /** Like `write`, for a damaged file: it also repeats the first step of a save that is half done. */
   async rewrite(): Promise<void> {
     while ((this.#step ?? this.#halfSaved) !== null) await this.#nextStep();
     await this.write();
@@ -138,9 +146,11 @@ export class EpochFiles {
     this.#checkpointed = epochs;
     this.#savedVersion = version;
     this.#halfSaved = null;
+    this.#isCopyRequired = false;
   }
 
   async #syncCopy(): Promise<void> {
+    if (this.#mustSyncDirectoryFirst) await this.#log.folder.syncEntries();
     while (this.#copying !== null) await this.#copying;
     const snapshot = this.#inherited ?? { epochs: this.#log.epochs.copy(), version: this.#log.epochs.version };
     const written = Promise.withResolvers<void>();

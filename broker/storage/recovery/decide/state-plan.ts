@@ -16,10 +16,10 @@ export interface RecoveredState {
   readonly logStart: Offset;
   readonly tiers: Tiers | null;
   readonly recoveryPoint: Offset;
-  /** Whether `epochs` may differ from what their files have durably. */
+  /** Whether a file with the epochs must be saved again. Even if not, the copy may have an epoch without records. */
   readonly areEpochsDirty: boolean;
-  /** What `leader-epoch-checkpoint` has, if it was read. */
-  readonly checkpointedEpochs?: LeaderEpochCache | undefined;
+  /** What `leader-epoch-checkpoint` has. Null if it is missing or damaged. */
+  readonly checkpointedEpochs: LeaderEpochCache | null;
   /** What the copy of the epochs has, if only that file has the latest epoch. */
   readonly unsavedEpochs?: LeaderEpochCache | undefined;
   /** Only a kill has interrupted the background save of the epochs: their copy is current, and in the page cache. */
@@ -76,7 +76,7 @@ export function planState(
       recoveryPoint,
       // A power loss would revert an unsynced copy, which would then contradict the unsynced batches.
       areEpochsDirty: log.hasFailed === true || isCheckpointStale || (mustCopyEpochs && recoveryPoint < logEnd),
-      checkpointedEpochs: isCheckpointStale ? (log.epochs.checkpoint ?? undefined) : epochs.copy(),
+      checkpointedEpochs: isCheckpointStale ? log.epochs.checkpoint : epochs.copy(),
       unsavedEpochs: epochs.size === 0 || isLatestSaved || mustCopyEpochs ? undefined : log.epochs.copy!,
       mayResumeEpochSave: log.hasPageCache === true && !hasFailed(log) && !mustCopyEpochs,
       cut,
