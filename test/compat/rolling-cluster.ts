@@ -9,7 +9,7 @@ import type { ControllerStatus } from "#contract/controller-status.ts";
 import { NODE_FLAGS } from "#contract/node-flags.ts";
 import { apiVersions } from "#protocol/apis/18-api-versions.ts";
 import { Run } from "#testing/tidemark.ts";
-import { until } from "#testing/until.ts";
+import { until, WaitError } from "#testing/until.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
 import { killIfUsing } from "../../cli/up/testing/site.ts";
 import type { ClusterFile } from "../../cli/local/cluster-file.ts";
@@ -117,11 +117,16 @@ export class RollingCluster {
   }
 
   async isWhole(): Promise<boolean> {
+    return (await this.#problems()).length === 0;
+  }
+
+  async #problems(): Promise<string[]> {
     const now = await this.status();
-    if (now?.condition !== "active" || now.brokers.some(({ isFenced }) => isFenced)) return false;
-    return now.partitions.every(
-      ({ leader, isr, replicas }) => leader >= 0 && replicas.every((id) => isr.includes(id) || this.demoted.has(id)),
+    if (now?.condition !== "active") return [`the controller is ${now?.condition ?? "not responding"}`];
+    const degraded = now.partitions.filter(
+      ({ leader, isr, replicas }) => leader < 0 || replicas.some((id) => !isr.includes(id) && !this.demoted.has(id)),
     );
+    return [...now.brokers.filter(({ isFenced }) => isFenced), ...degraded].map((one) => JSON.stringify(one));
   }
 
   /** Today's `tidemark up` takes over the released processes as they run; then it ends like the one before. */
@@ -171,6 +176,10 @@ export class RollingCluster {
     await until(`${name} is in service`, async () => {
       if (hasEnded) throw new Error(`${name} ended: ${fault}`);
       return (who === "controller" || (await this.#isRegistered(who))) && this.isWhole();
+    }).catch(async (cause: unknown) => {
+      if (!(cause instanceof WaitError)) throw cause;
+      const problems = (await this.#problems()).slice(0, LAST_LINES_MAX);
+      throw new Error([cause.message, ...problems, `the last output of ${name}:`, ...lastLines].join("\n"), { cause });
     });
   }
 
