@@ -345,6 +345,20 @@ describe("an automatic demotion", () => {
     expect(cluster.demotions).toEqual(demotions);
   });
 
+  test.each([
+    ["continues for both brokers of a node if another broker is slower than only one", 2500, [1, 2]],
+    ["passes from both brokers of a node to a broker that is slower than both", 4000, [3]],
+  ])("%s", async (_, diskWaitMs, demoted) => {
+    const cluster = await DegradedCluster.started(6);
+    const racks = [1, 2].map((id) => ({ broker: brokerId(id), rack: null, node: "a" }));
+    await cluster.admin({ kind: "setRacks", racks });
+    const slowNode = { 1: { diskWaitMs: 1000 }, 2: SLOW_DISK };
+    await cluster.report(slowNode, 16_000);
+    expect(cluster.demotedIds).toEqual([1, 2]);
+    await cluster.report({ ...slowNode, 3: { diskWaitMs } }, 8000);
+    expect(cluster.demotedIds).toEqual(demoted);
+  });
+
   test("ends although the broker's probes are slow for 3 s now and then", async () => {
     const cluster = await DegradedCluster.started();
     await cluster.report({ 1: SLOW_DISK }, 6000);

@@ -7,7 +7,7 @@ import { type ClusterWaits, CURRENT_MS, endingAfter, verdictOf } from "./cluster
 import { demotionObstacle, demotesAutomatically, rivalDemotions } from "./demoted-brokers.ts";
 import { nextPenaltyMs, type Penalty } from "./penalty.ts";
 import { hasPassed, nextProbation, type Probation } from "./probation.ts";
-import { type Incumbent, outcomeOf } from "./rivals.ts";
+import { type Incumbent, type Outcome, outcomeOf } from "./rivals.ts";
 import { evidenceOf, involves, slowTimeMs } from "./slow-waits.ts";
 import { isHang, SUSPECT_MS, type Verdict, WINDOW_MS } from "./verdict.ts";
 
@@ -131,7 +131,10 @@ function contest(verdict: Verdict, situation: Situation): PolicyStep {
     isAutomatic(demotion) ? [{ broker, demotion, probation: policy.probations.get(broker)! }] : [],
   );
   const outcomes = incumbents.map((incumbent) => ({ ...incumbent, outcome: outcomeOf(seen, incumbent, verdict) }));
-  const reverted = outcomes.filter(({ outcome }) => outcome !== "keep" && outcome !== "demoteBoth");
+  // One demotion that is kept prevents the swap, so ending another would only reinstate a slow broker.
+  const staying: Outcome[] = ["keep", "demoteBoth"];
+  if (outcomes.some(({ outcome }) => outcome === "keep")) staying.push("swap");
+  const reverted = outcomes.filter(({ outcome }) => !staying.includes(outcome));
   const events: DemotionEvent[] = reverted.map(({ broker }) => ({
     kind: "demotionEnded",
     broker,
