@@ -96,6 +96,10 @@ const KNOWN_SEEDS: Readonly<Record<string, readonly KnownSeed[]>> = {
   // A few fresh seeds may lack the events that the checks of coverage require.
   healing: [{ seed: 8, story: "a broker that never returns" }],
   "damage+healing": [{ seed: 1, story: "healing moves" }],
+  outages: [
+    { seed: 13, story: "a power loss takes the records of unsynced transactions" },
+    { seed: 270109008, story: "another such power loss" },
+  ],
   schemas: [{ seed: 2, story: "a rewritten registry" }],
   wal: [{ seed: 56, story: "torn logs, and a torn commit" }],
   "small-thresholds": [
