@@ -68,9 +68,10 @@ export class MixedCluster {
   async untilSettled(): Promise<void> {
     const { cluster } = this.harness;
     await cluster.untilHealthy();
-    // A row that is wrongly `synced` is unsafe at any moment, so this check does not wait.
+    // `synced` is unsafe at any moment at which the brokers do not sync, so this check does not wait. A controller of
+    // 0.7.0 also clears it where they do, but serves its status before that first commit.
     for (const [topic, flags] of Object.entries(await this.#syncedFlags())) {
-      assert(!flags.includes(true) || this.#expected(topic).isSynced, `${topic} has a synced partition`);
+      assert(!flags.includes(true) || this.#expected(topic).value === "1", `${topic} has a synced partition`);
     }
     await this.untilAgreed(cluster.brokers);
     await this.byDefault.untilAcknowledged(RECORDS_PER_STEP);
