@@ -94,23 +94,17 @@ class ElectedLog extends MortalLog {
 }
 
 async function doSomething(log: ElectedLog, below: Below): Promise<void> {
-  const deeds = [
-    () => log.lead(),
-    () => log.holdSaves(),
-    () => log.checkpoint(),
-    () => log.flush(),
-    () => log.restart(),
-    () => log.truncateLast(),
-    () => log.setSynced(below(3) > 0),
-  ];
-  await (deeds[below(deeds.length * 2)] ?? (() => log.append(below)))();
+  const changes = [() => log.lead(), () => log.holdSaves(), () => log.checkpoint(), () => log.setSynced(below(3) > 0)];
+  const waits = [() => log.flush(), () => log.restart(), () => log.truncateLast()];
+  const choice = below(2 * (changes.length + waits.length));
+  if (choice < changes.length) changes[choice]!();
+  else await (waits[choice - changes.length]?.() ?? log.append(below));
 }
 
 test("every synced batch keeps its leader epoch through elections, kills and power losses", async () => {
   const fate = { deedsMax: 12, stepsToLive: (below: Below) => 1 + below(50), fatalRecoveryOneIn: 4, doSomething };
   for (let seed = 1; seed <= SEEDS; seed++) {
-    await liveAndDie(new ElectedLog(), seededRandom(seed), fate).catch((cause: unknown) => {
-      throw new Error(`seed ${seed} failed`, { cause });
-    });
+    const failure = await liveAndDie(new ElectedLog(), seededRandom(seed), fate).then(() => null, String);
+    expect({ seed, failure }).toEqual({ seed, failure: null });
   }
 });
