@@ -1,4 +1,3 @@
-import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import {
@@ -51,8 +50,7 @@ test("the bundle of a secure cluster has no record or secret, also after the clu
     ["MARKER", privateKey, ...secrets, ...verifiers!].filter((secret) => extracted(archive).includes(secret));
 
   const summary = JSON.parse(await doctor("--bundle", inData("up.tgz"), "--json", ...PROFILE).success());
-  // The supervisor says why a broker has exited.
-  assert.deepEqual(summary.missing, [], `${JSON.stringify(summary.missing)}\n${up.output}`);
+  expect(summary.missing).toEqual([]);
   expect(statSync(inData("up.tgz")).mode & 0o777).toBe(0o600);
   expect(leaksIn("up.tgz")).toEqual([]);
   for (const file of ["status.json", "timeline.json"]) expect(extracted("up.tgz", file)).toContain("orders");
