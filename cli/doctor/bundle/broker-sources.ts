@@ -19,7 +19,9 @@ export interface ProfileRequest {
 
 /** Newest first. @throws TidemarkError */
 export async function timeline(client: AdminClient): Promise<object> {
-  const page = await client.call(async (kafka) => clusterEvents(await kafka.anyConnection(), null));
+  const page = await client.call((kafka) =>
+    kafka.withRetries(async () => clusterEvents(await kafka.anyConnection(), null)),
+  );
   if (page === null) throw new TidemarkError("REFUSED", "the broker or its controller does not record events");
   return timelineOf(page.events);
 }
