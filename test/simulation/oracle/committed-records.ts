@@ -27,7 +27,7 @@ export function commit(
   }
   for (const broker of partition.members) {
     if (facts.isUnsettled(partition, broker) || offset < expectedOn(partition, broker)) continue;
-    if (!holdsUnlessDamaged(facts, partition, { broker, offset, id }))
+    if (!holdsUnlessDamaged(facts, partition, { broker, offset, id }) && !isInTear(partition, { broker, offset }))
       return lacks(facts, partition, { broker, offset });
   }
 }
@@ -137,7 +137,19 @@ export function checkMembers(facts: Facts, partition: PartitionFacts): void {
 export function checkMember(facts: Facts, partition: PartitionFacts, broker: number): void {
   if (facts.isUnsettled(partition, broker) || partition.isDeleted) return;
   const offset = firstLacking(facts, partition, broker);
-  if (offset !== null) lacks(facts, partition, { broker, offset });
+  if (offset !== null && !isInTear(partition, { broker, offset })) lacks(facts, partition, { broker, offset });
+}
+
+/**
+ * A fault that looks like a tear has ended the member's log at or below `offset`, and the row lists the member as torn.
+ * It then cannot lead before its log is compared (limit 7).
+ */
+function isInTear(
+  { row, mirrors, tearLike }: PartitionFacts,
+  { broker, offset }: { broker: number; offset: number },
+): boolean {
+  const end = mirrors.get(broker)?.end ?? Number.POSITIVE_INFINITY;
+  return row?.torn?.some((id) => id === broker) === true && end <= offset && tearLike.get(broker)?.has(end) === true;
 }
 
 /** An election has discarded the committed records from `offset` on. The ledger keeps them, with the evidence. */
