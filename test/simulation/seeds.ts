@@ -101,7 +101,10 @@ const KNOWN_SEEDS: Readonly<Record<string, readonly KnownSeed[]>> = {
     { seed: 270109008, story: "another such power loss" },
   ],
   schemas: [{ seed: 2, story: "a rewritten registry" }],
-  wal: [{ seed: 56, story: "torn logs, and a torn commit" }],
+  wal: [
+    { seed: 66, story: "torn logs" },
+    { seed: 70, story: "more torn logs" },
+  ],
   "small-thresholds": [
     { seed: 4, story: "transactions and groups" },
     { seed: 5, story: "deleted topics" },
