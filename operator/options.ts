@@ -48,7 +48,7 @@ export function operatorOptions(env: NodeJS.ProcessEnv): OperatorOptions {
   if (brokerUser !== "fixed" && brokerUser !== "platform") {
     throw new TidemarkError("BAD_INPUT", "BROKER_USER must be fixed or platform");
   }
-  const clusterSecurity = env["CLUSTER_SECURITY"] ?? "Open";
+  const clusterSecurity = env["CLUSTER_SECURITY"] ?? "Secure";
   if (!isSecurityLevel(clusterSecurity)) {
     throw new TidemarkError("BAD_INPUT", `CLUSTER_SECURITY must be ${securityLevels.join(" or ")}`);
   }

@@ -16,7 +16,7 @@ brokerImage: ""
 
 # Default spec.security of new Clusters. Secure turns on TLS, client authentication and ACL authorization; Open does not.
 # An existing Cluster keeps the value that it was created with.
-clusterSecurity: Open
+clusterSecurity: Secure
 
 # Number of operator pods. One is active; a standby takes over within seconds.
 replicas: 2

@@ -158,7 +158,7 @@ const specSchema = closed(
     security: Type.Optional(
       securitySchema(
         "Secure: TLS, client authentication and ACL authorization are on, unless a listener overrides them. Open: " +
-          "they are on only where configured. Defaults to the chart's clusterSecurity (normally Open) at the time " +
+          "they are on only where configured. Defaults to the chart's clusterSecurity (normally Secure) at the time " +
           "the Cluster was created.",
       ),
     ),

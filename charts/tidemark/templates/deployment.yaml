@@ -114,10 +114,8 @@ spec:
             - name: BROKER_USER
               value: platform
             {{- end }}
-            {{- if eq .Values.clusterSecurity "Secure" }}
             - name: CLUSTER_SECURITY
-              value: Secure
-            {{- end }}
+              value: {{ .Values.clusterSecurity | default "Secure" }}
             {{- /* `helm upgrade --reuse-values` from a chart without these values leaves them unset. */}}
             {{- $lease := merge (dict) (.Values.lease | default dict) (dict "durationSeconds" 15 "failoverSeconds" 5) }}
             {{- if gt (int $lease.failoverSeconds) (int $lease.durationSeconds) }}

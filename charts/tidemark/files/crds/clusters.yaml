@@ -920,7 +920,7 @@ spec:
                 security:
                   type: string
                   description: "Secure: TLS, client authentication and ACL authorization are on, unless a listener overrides them. Open:
-                    they are on only where configured. Defaults to the chart's clusterSecurity (normally Open) at the
+                    they are on only where configured. Defaults to the chart's clusterSecurity (normally Secure) at the
                     time the Cluster was created."
                   enum:
                     - Secure
