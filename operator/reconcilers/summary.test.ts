@@ -20,6 +20,7 @@ describe("what the conditions of a Cluster come to", () => {
 
   test("warns nobody while a new Cluster starts as all do", async () => {
     const world = new World();
+    world.settings.security = "Secure";
     world.podFate = () => "starting";
     world.kubernetes.put(clusterObject());
     await world.pass();

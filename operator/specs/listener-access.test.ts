@@ -8,7 +8,7 @@ const clusterWith = (listeners: ClusterSpec["listeners"], status = {}): ClusterR
   apiVersion: "tidemark.dev/v1alpha1",
   kind: "Cluster",
   metadata: { name: "shop", namespace: "apps" },
-  spec: { replicas: 3, ...(listeners === undefined ? {} : { listeners }) },
+  spec: { replicas: 3, security: "Open", ...(listeners === undefined ? {} : { listeners }) },
   status,
 });
 

@@ -14,7 +14,7 @@ const clusterWith = (spec: Partial<ClusterSpec>): ClusterResource => ({
 });
 
 const contextOf = (cluster: ClusterResource): SpecContext => ({
-  cluster: securedCluster(cluster),
+  cluster: securedCluster(cluster, "Open"),
   brokerImage: "tidemark:1",
   operatorNamespace: "system",
   clusterId: "",

@@ -87,7 +87,7 @@ export const httpServiceOf = (cluster: ClusterResource, port: number): Kubernete
 /** Whether the listener has its own Services. */
 export const isExternal = ({ type, expose }: Listener): boolean => type !== "internal" || expose !== undefined;
 
-const SERVICE_TYPES = { internal: "ClusterIP", nodeport: "NodePort", loadbalancer: "LoadBalancer" } as const;
+export const SERVICE_TYPES = { internal: "ClusterIP", nodeport: "NodePort", loadbalancer: "LoadBalancer" } as const;
 /** The API server rejects the field on a ClusterIP Service. */
 const TRAFFIC_POLICIES = {
   internal: {},

@@ -13,7 +13,7 @@ const clusterOf = (more: object = {}, status: object = {}) => ({
   kind: "Cluster",
   metadata: { name: "orders", namespace: "shop" },
   spec: { replicas: 3, listeners: [{ name: "internal", port: 9092, type: "internal" }], ...more },
-  status,
+  status: { security: "Open", ...status },
 });
 const statusOf = (code: number, message: string, details?: object) => ({
   status: code,

@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { type BackupProgress, type BackupStatus, DEFAULT_BACKUP_SETTINGS } from "#contract/backup.ts";
+import type { ClusterSpec } from "../../resources/cluster.ts";
 import type { ObjectStoreSpec } from "../../resources/object-store.ts";
 import { partitionWith, tieringWith, topicWith } from "../testing/fake-controls.ts";
 import { World } from "../testing/world.ts";
@@ -7,9 +8,9 @@ import { timestamp } from "../../resources/timestamp.ts";
 
 const objectStore: ObjectStoreSpec = { bucket: "history", prefix: "kafka", credentials: { secretName: "s3" } };
 
-async function started(): Promise<World> {
+async function started(spec: Partial<ClusterSpec> = { security: "Open" }): Promise<World> {
   const world = new World();
-  await world.start({ objectStore, backup: {} });
+  await world.start({ objectStore, backup: {}, ...spec });
   return world;
 }
 
@@ -106,7 +107,7 @@ const warnings = (world: World): string[] =>
   world.kubernetes.events.filter(({ type }) => type === "Warning").map(({ reason }) => reason);
 
 test("autoRestore is added to a live Cluster without a restart", async () => {
-  const world = await started();
+  const world = await started({});
   world.edit({ backup: { autoRestore: true } });
   await world.pass(2000);
   expect(world.control.options.backup?.restore).toEqual({

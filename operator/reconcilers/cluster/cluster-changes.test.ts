@@ -254,7 +254,7 @@ describe("scaling", () => {
 
   test("up and down emit no Warning, and never call the Cluster degraded", async () => {
     const world = new World();
-    await world.start();
+    await world.start({ security: "Open" });
     world.podFate = () => "ContainerCreating";
     world.edit({ replicas: 4 });
     await world.pass(60_000);
@@ -279,7 +279,7 @@ describe("scaling", () => {
     ["runs but does not register", "starting", 160_000],
   ])("up warns of a broker whose pod %s", async (_, fate, afterMs) => {
     const world = new World();
-    await world.start();
+    await world.start({ security: "Open" });
     world.podFate = () => fate;
     world.edit({ replicas: 4 });
     await world.pass(afterMs);

@@ -114,7 +114,7 @@ describe("an external change to a Cluster's objects", () => {
     await world.start({
       listeners: [
         { name: "internal", port: 9092 },
-        { name: "out", port: 9094, type: "nodeport" },
+        { name: "out", port: 9094, type: "nodeport", security: "Open" },
       ],
     });
     expect(world.kubernetes.see("Service", "shop-broker-0-out")).not.toBeNull();
@@ -127,7 +127,7 @@ describe("an external change to a Cluster's objects", () => {
   test("the internal bootstrap Service is deleted with the last internal listener", async () => {
     const world = new World();
     await world.start();
-    world.edit({ listeners: [{ name: "out", port: 9094, type: "nodeport" }] });
+    world.edit({ listeners: [{ name: "out", port: 9094, type: "nodeport", security: "Open" }] });
     await world.pass();
     expect(world.kubernetes.see("Service", "shop-bootstrap-out")).not.toBeNull();
     expect(world.kubernetes.see("Service", "shop-bootstrap")).toBeNull();

@@ -6,10 +6,10 @@ import { secretText } from "../../specs/certificates.ts";
 import { controllerConfig } from "../../specs/broker-json.ts";
 import { type ClusterResource, isPaused, partitionCountOf } from "../../specs/custom-resources.ts";
 import { balancingOptionsOf } from "../../resources/balancing.ts";
-import { isSecurityLevel, type SecurityLevel } from "../../resources/cluster-security.ts";
+import type { SecurityLevel } from "../../resources/cluster-security.ts";
 import { namesOf, ownerOf, RESTART_CONTROLLER_ANNOTATION, SECURITY_ANNOTATION } from "../../specs/naming.ts";
 import { secretOf } from "../../specs/policies.ts";
-import { chosenSecurityOf, securedCluster } from "../../specs/secured-cluster.ts";
+import { securedCluster } from "../../specs/secured-cluster.ts";
 import { isDeletedWithCluster } from "../../specs/stateful-set.ts";
 import type { Caches } from "../caches.ts";
 import type { ReconcilerPorts } from "../ports.ts";
@@ -20,6 +20,7 @@ import { foreignBrokersOf, type Images } from "./observation/foreign-brokers.ts"
 import { type Leftovers, leftoversOf } from "./observation/leftovers.ts";
 import { brokerPodOf } from "./observation/pods.ts";
 import { wasRolling } from "./plans/cluster-plan.ts";
+import { type DefaultSecurity, defaultSecurityOf, securityIn } from "./security/default-security.ts";
 import { wasReplacing } from "./volumes/replacement-status.ts";
 
 export interface ControlLinkOptions {
@@ -43,6 +44,7 @@ export class ControlLink {
   #control: ClusterControl | null = null;
   #unsubscribe: () => void = () => {};
   #tokenSecret: KubernetesObject | null = null;
+  #security: DefaultSecurity | null = null;
   #hasForeignBrokers = false;
 
   constructor(ports: ReconcilerPorts, caches: Caches, options: ControlLinkOptions) {
@@ -61,9 +63,9 @@ export class ControlLink {
     return this.#hasForeignBrokers;
   }
 
-  /** What was chosen for the Cluster at its making, for as long as its spec does not say; null: not known yet. */
-  get security(): SecurityLevel | null {
-    return this.#tokenSecret === null ? null : securityIn(this.#tokenSecret);
+  /** The level that applies while the spec omits `security`; null: not known yet. */
+  get security(): DefaultSecurity | null {
+    return this.#security;
   }
 
   /** As it was last read; null before that. */
@@ -80,8 +82,9 @@ export class ControlLink {
   async update(cluster: ClusterResource): Promise<boolean> {
     const leftovers = await this.#lookForLeftovers(cluster);
     if (leftovers === null || leftovers.isLeaving) return false;
-    const tokens = await this.#tokens(cluster);
+    const tokens = await this.#tokens(cluster, leftovers);
     if (tokens === null) return false;
+    this.#security = this.#securityOf(cluster, leftovers);
     const { namespace, name } = objectNameOf(cluster);
     const configMap = await this.#read("ConfigMap", { namespace, name: namesOf(name).configMap });
     this.#ensure(cluster, { leftovers, tokens, configMap });
@@ -93,12 +96,12 @@ export class ControlLink {
   }
 
   async #lookForLeftovers(cluster: ClusterResource): Promise<Leftovers | null> {
-    if (this.#leftovers?.isLeaving === false) return this.#leftovers;
+    if (this.#leftovers?.isLeaving === false && this.#leftovers.isComplete) return this.#leftovers;
     const clusterId = cluster.status?.["clusterId"];
     // A Cluster with an id has had a controller: what is there is its own.
     this.#leftovers =
       typeof clusterId === "string"
-        ? { isLeaving: false, clusterId, hasMetadata: true }
+        ? { isLeaving: false, clusterId, hasData: true, isComplete: true }
         : await leftoversOf(cluster, this.#ports.kubernetes);
     if (this.isPreceded) await this.#ports.controls.release(objectNameOf(cluster));
     return this.#leftovers;
@@ -113,7 +116,7 @@ export class ControlLink {
   }
 
   /** The cluster's internal token, created once. Null when it could not be created. */
-  async #tokens(cluster: ClusterResource): Promise<readonly string[] | null> {
+  async #tokens(cluster: ClusterResource, leftovers: Leftovers): Promise<readonly string[] | null> {
     const { kubernetes, random } = this.#ports;
     const { refusals } = this.#options;
     const { namespace } = objectNameOf(cluster);
@@ -125,9 +128,10 @@ export class ControlLink {
       return known;
     }
     if (isPaused(cluster)) return null;
-    const security = this.security ?? chosenSecurityOf(cluster) ?? this.#securityAtFirst();
+    const security = this.#securityOf(cluster, leftovers);
+    const annotations = security === null ? {} : { [SECURITY_ANNOTATION]: security.level };
     const bare = secretOf(cluster, random.id() + random.id(), isDeletedWithCluster(cluster));
-    const wanted = { ...bare, metadata: { ...bare.metadata, annotations: { [SECURITY_ANNOTATION]: security } } };
+    const wanted = { ...bare, metadata: { ...bare.metadata, annotations } };
     const outcome = await kubernetes.create(wanted);
     // A conflict: the Secret is there, and the watch has not shown it yet.
     const made = outcome.kind === "conflict" ? await kubernetes.get({ kind: "Secret", namespace, name }) : outcome;
@@ -137,18 +141,32 @@ export class ControlLink {
     }
     refusals.delete(`Secret ${name}`);
     this.#tokenSecret = made.value;
+    if (outcome.kind === "done") this.#security = security;
     return tokensIn(made.value);
   }
 
-  /** A cluster that was there before the choice goes on as it was. */
-  #securityAtFirst(): SecurityLevel {
-    return this.#leftovers?.hasMetadata === false ? this.#options.security : "Open";
+  #securityOf(cluster: ClusterResource, { hasData, isComplete }: Leftovers): DefaultSecurity | null {
+    const level = securityIn(this.#tokenSecret);
+    if (level !== null && level !== this.#security?.level) return { level, isAssumed: false };
+    if (this.#security !== null) return this.#security;
+    const name = objectNameOf(cluster);
+    const unsynced = this.#caches.unsyncedIn(name.namespace);
+    const brokers = {
+      pods: this.#caches.of("Pod", name).flatMap((pod) => brokerPodOf(pod) ?? []),
+      configMap: this.#caches.get("ConfigMap", { ...name, name: namesOf(name.name).configMap }),
+    };
+    return defaultSecurityOf({
+      cluster,
+      brokers: unsynced.includes("Pod") || unsynced.includes("ConfigMap") ? null : brokers,
+      mayHaveData: hasData || !isComplete,
+      ofNewClusters: this.#options.security,
+    });
   }
 
   #backupOptions(cluster: ClusterResource, configMap: KubernetesObject | null): BackupOptions {
     const name = objectNameOf(cluster);
     const unsynced = this.#caches.unsyncedIn(name.namespace);
-    return backupOptionsOf(securedCluster(cluster, this.security ?? undefined), {
+    return backupOptionsOf(securedCluster(cluster, this.#security?.level), {
       configMap,
       statefulSet: this.#caches.get("StatefulSet", { ...name, name: namesOf(name.name).statefulSet }),
       pods: this.#caches.of("Pod", name).flatMap((pod) => brokerPodOf(pod) ?? []),
@@ -189,12 +207,6 @@ export class ControlLink {
     this.#control = control;
     this.#unsubscribe = control.subscribe(this.#options.onClusterUpdate);
   }
-}
-
-/** The choice stands beside the token because both are made once, and live as long as the cluster's data. */
-function securityIn(secret: KubernetesObject | null): SecurityLevel {
-  const chosen = secret?.metadata.annotations?.[SECURITY_ANNOTATION];
-  return isSecurityLevel(chosen) ? chosen : "Open";
 }
 
 /** The current token first, then the previous one, which brokers may still show. */

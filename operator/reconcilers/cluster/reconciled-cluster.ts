@@ -21,6 +21,7 @@ import { ApplyMemory } from "./actions/apply-memory.ts";
 import { AccountKeys } from "./security/account-keys.ts";
 import { ensureAdminUser, type VerifiedPassword } from "./security/admin-user.ts";
 import { GroupAclsNotice, superUsersWarningOf } from "./security/group-acls.ts";
+import { assumedSecurityWarning, noAuthenticationWarning } from "./security/level-warnings.ts";
 import { ClusterCertificates } from "./certificates/certificates.ts";
 import { ClientCa } from "./certificates/client-ca.ts";
 import { ReconciledConsole } from "./console/reconciled-console.ts";
@@ -179,17 +180,20 @@ export class ReconciledCluster {
     latest: ClusterResource,
     { isControlled, unread }: { isControlled: boolean; unread: ReadonlySet<Kind> },
   ): Promise<Reconciled> {
-    const cluster = await this.#clientAuthority.fill(securedCluster(latest, this.#link.security ?? undefined));
+    const cluster = await this.#clientAuthority.fill(securedCluster(latest, this.#link.security?.level));
     // Until its security level is known, a listener could admit every client, or none.
     if (cluster === null) return RETRY;
     const { control, isPreceded, security } = this.#link;
     const rebalance = { rebalanceLeft: this.#runner.rebalanceLeft, balancedLayout: this.#balancedLayout };
-    const memory = { refusals: this.#refusals, ...rebalance, isPreceded, security };
+    const memory = { refusals: this.#refusals, ...rebalance, isPreceded, security: security?.level ?? null };
     const hasCertificate = isControlled && (await this.#certificates.ensure(cluster));
     await this.#accountKeys.ensure(cluster);
     const seen = await this.#observer.look(cluster, { unread, control, memory, hasCertificate });
     const hold = planHold({ ...seen, applied: latest, tokenSecret: this.#link.tokenSecret });
-    const certificates = await this.#ensureListenerCertificates(seen, isControlled && hold.conditionState === null);
+    // A Cluster of an unknown level counts as Secure, but must not get the Secrets of that level.
+    const isLevelKnown = security !== null || latest.spec.security !== undefined;
+    const mayWrite = isControlled && isLevelKnown && hold.conditionState === null;
+    const certificates = await this.#ensureListenerCertificates(seen, mayWrite);
     const observed = { ...seen, hold, certificates };
     const { actions, facts } = planCluster(observed);
     const lacksCertificate = isControlled && !hasCertificate && !isPaused(cluster) && !unread.has("Secret");
@@ -202,6 +206,8 @@ export class ReconciledCluster {
     this.#answer(cluster, "CannotGrow", storage.reason === "CannotGrow" ? storage.message : null);
     this.#answer(cluster, "IntervalExceedsWindow", intervalWarningOf(cluster.spec.backup));
     this.#answer(cluster, "SuperUsersMisconfigured", superUsersWarningOf(cluster));
+    this.#answer(cluster, "SecurityAssumed", assumedSecurityWarning(cluster, security));
+    this.#answer(cluster, "NoAuthentication", hold.conditionState === null ? noAuthenticationWarning(cluster) : null);
     if (!isPaused(cluster) && control !== null) {
       await this.#recoverIfAsked(observed, control);
       await this.#groupAcls.update(cluster, control);
@@ -209,7 +215,7 @@ export class ReconciledCluster {
       this.#answer(cluster, "PrefixConflict", observed.status?.backup?.conflict?.message ?? null);
       hasFailed = (await this.#runner.run(possible(actions, unread), observed, control)) || hasFailed;
       if (this.#runner.rebalanceLeft === 0) this.#balancedLayout = facts.scale.layout ?? this.#balancedLayout;
-      hasFailed = (await this.#ensureAdminUser(observed, control)) || hasFailed;
+      hasFailed = (isLevelKnown && (await this.#ensureAdminUser(observed, control))) || hasFailed;
     }
     const consoleStatus = await this.#console.reconcile(observed, facts.served, control);
     const mirroring = await this.#mirror.reconcile(observed, facts.served, control);

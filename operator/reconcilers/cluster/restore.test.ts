@@ -75,7 +75,7 @@ test("a restore that does not fit names the size that it needs, and the field to
 });
 
 test("a Cluster is Ready once its partitions are loaded, and Restored once it needs its source no more", async () => {
-  const world = await started();
+  const world = await started({ security: "Open" });
   const states = (): string[] => ["Ready", "Restored", "Stalled"].map((type) => stateOf(world, type));
   expect(states()).toEqual(["False Resolving", "False Resolving", "False Resolving"]);
   await report(world, { failure: { reason: "PointNotFound", message: "the time is before the window" } });
@@ -176,7 +176,7 @@ test("volumes that a restore filled serve the same request again, but do not pas
 });
 
 test("a pending restore is corrected in place, and waits until every broker has the correction", async () => {
-  const world = await started();
+  const world = await started({ security: "Open" });
   const isHeld = () => world.control.options.backup?.restore?.hasOutdatedBrokers;
   await report(world, { waiting: { reason: "WaitingForBrokers", message: "1 of 3 brokers are running" } });
   world.edit({ restore: { ...RESTORE, clusterId: "old" } });

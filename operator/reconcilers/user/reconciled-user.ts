@@ -8,6 +8,7 @@ import { textIn } from "../../specs/user-secret.ts";
 import { isPaused, type UserResource } from "../../specs/custom-resources.ts";
 import { type ListenerAccess, listenerAccessOf } from "../../specs/listener-access.ts";
 import { namesOf } from "../../specs/naming.ts";
+import { isSecurityKnown } from "../../specs/secured-cluster.ts";
 import { managedUserOf, verifiersOf } from "./user-requests.ts";
 import { problemOf } from "../admin-outcome.ts";
 import type { Caches } from "../caches.ts";
@@ -144,7 +145,7 @@ export class ReconciledUser {
       },
       isSecurityRemoved: cluster !== null && isSecurityRemoved(caches, cluster),
       access:
-        cluster === null
+        cluster === null || !isSecurityKnown(cluster)
           ? null
           : listenerAccessOf(cluster, { trust, login, ...(listener === undefined ? {} : { listener }) }),
     };

@@ -13,7 +13,7 @@ const userWith = (spec: Partial<UserSpec> = {}, metadata: Partial<UserResource["
   userIn(userObject(spec, { uid: "1", creationTimestamp: "2026-01-01T00:00:00Z", ...metadata }))!;
 
 function observe(user: UserResource, spec: Partial<ClusterSpec> = {}, over: Partial<UserObserved> = {}): UserObserved {
-  const cluster = clusterIn(clusterObject({ listeners: LISTENERS, ...spec }))!;
+  const cluster = clusterIn(clusterObject({ security: "Open", listeners: LISTENERS, ...spec }))!;
   return {
     user,
     conflicts: [user],

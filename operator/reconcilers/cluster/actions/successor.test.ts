@@ -84,7 +84,13 @@ describe("the PVC of a drained broker", () => {
 });
 
 test("a Service keeps its load balancer while one of the new class would be rejected", async () => {
-  const listener = { name: "outside", type: "loadbalancer", port: 9094, loadBalancerClass: "a.example/one" } as const;
+  const listener = {
+    name: "outside",
+    type: "loadbalancer",
+    port: 9094,
+    security: "Open",
+    loadBalancerClass: "a.example/one",
+  } as const;
   const world = new World();
   await world.start({ listeners: [listener] });
   world.kubernetes.failures.set("create Service", forbidden("this class is not allowed"));

@@ -60,8 +60,8 @@ test("certificates of listeners for outside name load balancers, and nodes where
   const world = new World();
   await world.start({
     listeners: [
-      { name: "balanced", port: 9094, type: "loadbalancer", tls: {} },
-      { name: "ports", port: 9095, type: "nodeport", tls: {} },
+      { name: "balanced", port: 9094, type: "loadbalancer", tls: {}, security: "Open" },
+      { name: "ports", port: 9095, type: "nodeport", tls: {}, security: "Open" },
     ],
   });
   await world.pass();

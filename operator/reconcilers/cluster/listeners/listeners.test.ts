@@ -4,10 +4,13 @@ import { brokerWith } from "../../testing/fake-controls.ts";
 import { World } from "../../testing/world.ts";
 
 const inside = { name: "internal", port: 9092 };
-const BALANCED: ClusterSpec["listeners"] = [inside, { name: "cloud", port: 9094, type: "loadbalancer" }];
+const BALANCED: ClusterSpec["listeners"] = [
+  inside,
+  { name: "cloud", port: 9094, type: "loadbalancer", security: "Open" },
+];
 const PORTS: ClusterSpec["listeners"] = [
   inside,
-  { name: "out", port: 9095, type: "nodeport", advertisedPort: "31000+{ordinal}" },
+  { name: "out", port: 9095, type: "nodeport", security: "Open", advertisedPort: "31000+{ordinal}" },
 ];
 
 const deleted = (world: World): string[] =>
@@ -122,6 +125,7 @@ test("a Service with the wrong loadBalancerClass is recreated with the right cla
       name: "cloud",
       port: 9094,
       type: "loadbalancer",
+      security: "Open",
       ...(loadBalancerClass === undefined ? {} : { loadBalancerClass }),
     },
   ];

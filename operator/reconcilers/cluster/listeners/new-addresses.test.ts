@@ -24,7 +24,7 @@ test("a roll and a drain wait until clients resolve the restarted broker to its 
 test("a Cluster with external listeners only does not wait", async () => {
   const world = new World();
   world.settings.clientDnsCacheMs = 60_000;
-  await world.start({ listeners: [{ name: "outside", port: 9094, type: "loadbalancer" }] });
+  await world.start({ listeners: [{ name: "outside", port: 9094, type: "loadbalancer", security: "Open" }] });
   world.edit({ image: "tidemark:2" });
   await world.pass(10_000);
   expect(restarts(world)).toBe(3);

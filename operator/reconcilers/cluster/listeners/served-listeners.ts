@@ -5,7 +5,8 @@ import { canonical } from "../../../specs/hash.ts";
 import { ACCEPTED_HTTP_ANNOTATION, ACCEPTED_LISTENERS_ANNOTATION } from "../../../specs/naming.ts";
 import { noted } from "../cluster-config.ts";
 
-function acceptedBefore(configMap: KubernetesObject | null): readonly Listener[] | null {
+/** The listeners of the configuration that the operator wrote last; null without the ConfigMap. */
+export function acceptedListenersOf(configMap: KubernetesObject | null): readonly Listener[] | null {
   const before = noted(configMap, ACCEPTED_LISTENERS_ANNOTATION);
   return Array.isArray(before) ? (before as Listener[]) : null;
 }
@@ -25,7 +26,7 @@ export function servedCluster(
   cluster: ClusterResource,
   at: { readonly configMap: KubernetesObject | null; readonly isReady: boolean },
 ): ClusterResource {
-  const before = acceptedBefore(at.configMap);
+  const before = acceptedListenersOf(at.configMap);
   if (at.isReady || before === null) return cluster;
   const http = httpBefore(cluster, at.configMap);
   const isSame = canonical([before, http]) === canonical([listenersOf(cluster), cluster.spec.http]);

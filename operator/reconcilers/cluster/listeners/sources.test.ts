@@ -6,7 +6,7 @@ import { SOURCE_RANGES_ANNOTATION, selectorOf } from "../../../specs/naming.ts";
 import { networkPolicyOf } from "../../../specs/policies.ts";
 import { clusterObject, World } from "../../testing/world.ts";
 
-const CLOUD = { name: "cloud", port: 9094, type: "loadbalancer" } as const;
+const CLOUD = { name: "cloud", port: 9094, type: "loadbalancer", security: "Open" } as const;
 const TEAM = { namespaceSelector: { matchLabels: { team: "a" } } };
 const BROKERS = { podSelector: { matchLabels: selectorOf("shop") } };
 const rule = (port: number, ...from: unknown[]) => ({ from, ports: [{ port, protocol: "TCP" }] });

@@ -12,25 +12,30 @@ export interface Leftovers {
   readonly isLeaving: boolean;
   /** The cluster whose data the claims hold; "" when they do not say, or not the same. */
   readonly clusterId: string;
-  /** There is metadata: it was a cluster before. */
-  readonly hasMetadata: boolean;
+  /** There is metadata or a PVC: it was a cluster before. */
+  readonly hasData: boolean;
+  /** The operator was permitted to list every kind. */
+  readonly isComplete: boolean;
 }
 
 const LASTING: readonly Kind[] = ["PersistentVolumeClaim", "Secret", "MetadataShard"];
 
-/** Asks the API server itself; null when it does not answer. What may not be read is taken for nothing. */
+/** Asks the API server itself; null when it does not answer. */
 export async function leftoversOf(cluster: ClusterResource, kubernetes: Kubernetes): Promise<Leftovers | null> {
   const { name, namespace = "", uid } = cluster.metadata;
   const left: KubernetesObject[] = [];
+  let isComplete = true;
   for (const kind of LASTING) {
     const found = await kubernetes.list(kind, { namespace, labels: { [CLUSTER_LABEL]: name }, isMetadataOnly: true });
     if (found.kind === "unreachable") return null;
     if (found.kind === "done") left.push(...found.value);
+    else isComplete = false;
   }
   const [clusterId = "", ...others] = new Set(left.flatMap((object) => clusterIdOf(object) ?? []));
   return {
     isLeaving: left.some((object) => ![null, uid].includes(ownerUidOf(object))),
     clusterId: others.length === 0 ? clusterId : "",
-    hasMetadata: left.some(({ kind }) => kind === "MetadataShard"),
+    hasData: left.some(({ kind }) => kind !== "Secret"),
+    isComplete,
   };
 }

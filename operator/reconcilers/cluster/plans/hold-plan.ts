@@ -5,7 +5,7 @@ import { unknownFieldIn } from "../../../resources/unknown-fields.ts";
 import type { SpecContext } from "../../../specs/context.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { canonical } from "../../../specs/hash.ts";
-import { SECURITY_RECORD_ANNOTATION } from "../../../specs/naming.ts";
+import { SECURITY_ANNOTATION, SECURITY_RECORD_ANNOTATION } from "../../../specs/naming.ts";
 import {
   type LostProtection,
   lostProtections,
@@ -29,6 +29,9 @@ import {
 } from "../../../specs/source-restrictions.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 import { type Action, apply, identityOf } from "../actions/actions.ts";
+import type { ClusterMemory } from "../observation/cluster-observed.ts";
+import { securityIn } from "../security/default-security.ts";
+import { type ExposureInput, exposureProblem } from "../security/exposure-hold.ts";
 import { type RunningProtection, runningProtectionOf } from "../security/running-protection.ts";
 import { hasTemplateLostStore, objectStoreHold, type StoreHoldInput } from "./object-store-hold.ts";
 import { otherRestoreHold } from "./restore-plan.ts";
@@ -37,11 +40,8 @@ import type { Claim } from "./storage-plan.ts";
 
 /* The operator fails closed: it does not apply a spec that may have been pruned or mistyped (ADR 36). */
 
-export interface HoldInput extends StoreHoldInput {
-  /** As it was applied. */
-  readonly applied: ClusterResource;
-  /** With `security` written out. */
-  readonly cluster: ClusterResource;
+export interface HoldInput extends StoreHoldInput, ExposureInput {
+  readonly memory: Pick<ClusterMemory, "security">;
   readonly tokenSecret: KubernetesObject | null;
   readonly claims: readonly Claim[];
 }
@@ -85,11 +85,18 @@ export function planHold(input: HoldInput): HoldPlan {
     securityRemoved(violated?.removed ?? [], lostLimits.length > 0, lostSources) ??
     unknownFieldOf(applied) ??
     invalidAuthentication(applied) ??
+    openExposure(input, running) ??
     invalidPodSettings(applied) ??
     otherRestoreHold(input) ??
     objectStoreHold(input);
   const isDue = stored === null ? requiresAnything(record) : canonical(stored) !== canonical(record);
-  return { conditionState, record, running, recordActions: isDue && tokenSecret ? [write(record, tokenSecret)] : [] };
+  const level = securityIn(tokenSecret) === null ? input.memory.security : null;
+  const annotations = {
+    ...(isDue && { [SECURITY_RECORD_ANNOTATION]: canonical(record) }),
+    ...(level !== null && { [SECURITY_ANNOTATION]: level }),
+  };
+  const isWritten = tokenSecret !== null && Object.keys(annotations).length > 0;
+  return { conditionState, record, running, recordActions: isWritten ? [write(annotations, tokenSecret)] : [] };
 }
 
 const requiresAnything = ({ protection: { ports, authorization }, limits, sources }: SecurityRecord): boolean =>
@@ -97,11 +104,11 @@ const requiresAnything = ({ protection: { ports, authorization }, limits, source
   authorization !== "None" ||
   ports.some(({ tls, authentication }) => tls || authentication);
 
-const write = (record: SecurityRecord, tokenSecret: KubernetesObject): Action => ({
+const write = (annotations: Readonly<Record<string, string>>, tokenSecret: KubernetesObject): Action => ({
   kind: "patch",
   key: `security record in Secret ${tokenSecret.metadata.name}`,
   object: identityOf(tokenSecret),
-  patch: { metadata: { annotations: { [SECURITY_RECORD_ANNOTATION]: canonical(record) } } },
+  patch: { metadata: { annotations } },
 });
 
 const KEPT = "The operator keeps the running configuration and restarts no broker.";
@@ -139,6 +146,11 @@ function unknownFieldOf(cluster: ClusterResource): ConditionState | null {
 function invalidAuthentication({ spec }: ClusterResource): ConditionState | null {
   const [problem] = authenticationProblems(spec);
   return problem === undefined ? null : condition("False", "InvalidAuthentication", `${problem}. ${KEPT}`);
+}
+
+function openExposure(input: ExposureInput, running: RunningProtection): ConditionState | null {
+  const problem = exposureProblem(input, running);
+  return problem === null ? null : condition("False", "AuthenticationRequired", `${problem}. ${KEPT}`);
 }
 
 function invalidPodSettings({ spec }: ClusterResource): ConditionState | null {

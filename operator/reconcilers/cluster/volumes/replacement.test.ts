@@ -237,7 +237,9 @@ test.each([
 
 describe("temporary brokers", () => {
   test("get Services and certificates, but do not appear in spec.replicas", async () => {
-    const world = await single({ listeners: [{ name: "edge", port: 9094, type: "nodeport", tls: {} }] });
+    const world = await single({
+      listeners: [{ name: "edge", port: 9094, type: "nodeport", tls: {}, security: "Open" }],
+    });
     const service = (id: number): KubernetesObject | null => world.kubernetes.see("Service", `shop-broker-${id}-edge`);
     const before = service(0);
     world.edit({ storage: NEW_STORAGE });
