@@ -77,8 +77,8 @@ export interface ControllerOptions {
    * takeover waits for the result. If omitted, the caller has made sure that none of them runs.
    */
   readonly untilOldBrokersStop?: (brokers: readonly BrokerId[]) => Promise<void>;
-  /** If undefined, this controller does not use TLS with brokers. */
-  readonly tls?: ControllerTls;
+  /** This controller uses TLS with brokers, and rejects plaintext once all of them do. */
+  readonly usesTls?: boolean;
   /** Minimum time between two checks that this controller still owns the store. Default: one second. */
   readonly claimCheckMs?: (() => number) | undefined;
   /**
@@ -96,14 +96,6 @@ export interface ControllerOptions {
   readonly onChange?: (rows: MetadataRows | null) => void;
   /** Wraps every administrative request. The host may respond instead of the controller. */
   readonly aroundAdmin?: (request: AdminRequest, decide: () => Promise<AdminResponse>) => Promise<AdminResponse>;
-}
-
-/** Decides when inter-broker and controller connections must reject plaintext. */
-export interface ControllerTls {
-  /** Whether every process that may replace this controller uses TLS too. */
-  isUsedByAll(): Promise<boolean>;
-  /** All processes must have used TLS for this long: until then an upgrade can be rolled back. */
-  readonly settleMs: number;
 }
 
 /** Paths of POST requests from administrators and tools. */
@@ -138,7 +130,6 @@ export class Controller {
   #moves: MoveOptions;
   #blockedBy: MetadataProblem | null = null;
   /** Since when every process has used TLS; null while any process does not. */
-  #tlsSinceMs: number | null = null;
   /** The number of unclean elections since this process took over. */
   #uncleanElections = 0;
 
@@ -473,7 +464,7 @@ export class Controller {
     const present = active.sessions.present();
     const absent = [...state.brokers.values()].filter((broker) => !broker.isFenced && !present.has(broker.id));
     this.#announce(absent.map((broker) => broker.id));
-    void this.#endPlaintext(active);
+    this.#endPlaintext(active);
     const nowMs = this.#ports.clock.monotonic();
     if (nowMs < this.#claimDueAtMs) return;
     this.#claimDueAtMs = nowMs + (this.#options.claimCheckMs?.() ?? 0);
@@ -486,22 +477,9 @@ export class Controller {
     if (this.#active === active) this.#fall({ kind: "deposed" });
   }
 
-  /** Makes the processes reject plaintext from each other, once all have used TLS for a while. */
-  async #endPlaintext({ queue }: Active): Promise<void> {
-    const { tls } = this.#options;
-    if (tls === undefined || tlsOnlyRequest(queue.state) === null) {
-      this.#tlsSinceMs = null;
-      return;
-    }
-    const nowMs = this.#ports.clock.monotonic();
-    this.#tlsSinceMs ??= nowMs;
-    if (nowMs < this.#tlsSinceMs + tls.settleMs) return;
-    if (!(await tls.isUsedByAll())) {
-      this.#tlsSinceMs = nowMs;
-      return;
-    }
-    // A broker without TLS may have registered meanwhile.
-    const request = tlsOnlyRequest(queue.state);
+  /** Makes the processes reject plaintext from each other, once all use TLS. */
+  #endPlaintext({ queue }: Active): void {
+    const request = this.#options.usesTls === true ? tlsOnlyRequest(queue.state) : null;
     if (request !== null) queue.submit({ kind: "configsAlterRequested", request });
   }
 

@@ -10,24 +10,25 @@ const brokerWith = (id: number, incarnation: string, tls?: boolean): FakeBroker 
     http: { host: "h", port: 8000 + id, ...(tls === undefined ? {} : { tls }) },
   });
 
-test("plaintext is refused when all processes have spoken TLS for a while, and after a takeover as well", async () => {
-  let isUsedByAll = false;
-  const tls = { isUsedByAll: async () => isUsedByAll, settleMs: MINUTE_MS };
-  const cluster = new TestCluster({ tls });
+test("a new cluster rejects plaintext as soon as its first broker has registered with TLS", async () => {
+  const cluster = new TestCluster({ usesTls: true });
   await cluster.start(0);
   await cluster.join(brokerWith(1, "1a", true));
+  await cluster.pass(2000);
+  expect(cluster.controller.allowsPlaintext).toBe(false);
+  await cluster.controller.stop();
+});
+
+test("plaintext is accepted until the last broker has changed to TLS, and is rejected after a takeover", async () => {
+  const cluster = new TestCluster({ usesTls: true });
+  await cluster.start(0);
   const earlier = await cluster.join(brokerWith(2, "2a"));
+  await cluster.join(brokerWith(1, "1a", true));
   await cluster.pass(2 * MINUTE_MS);
   expect(cluster.controller.allowsPlaintext).toBe(true);
   earlier.die();
   await cluster.join(brokerWith(2, "2b", true));
-  await cluster.pass(MINUTE_MS - 1000);
-  expect(cluster.controller.allowsPlaintext).toBe(true);
-  // A standby of the earlier version could still take over.
-  await cluster.pass(2 * MINUTE_MS);
-  expect(cluster.controller.allowsPlaintext).toBe(true);
-  isUsedByAll = true;
-  await cluster.pass(2 * MINUTE_MS);
+  await cluster.pass(2000);
   expect(cluster.controller.allowsPlaintext).toBe(false);
   await cluster.controller.stop();
   const next = cluster.newController();

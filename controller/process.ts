@@ -81,8 +81,7 @@ async function serve(options: ControllerProcessOptions, logger: Logger): Promise
     expectedBrokers: options.brokers?.map(({ id }) => brokerId(id)),
     hasClusterAddress: (broker) => options.brokers === null || isAmong(options.brokers, broker),
     address: () => address,
-    // All processes of a cluster on one machine are started by one command.
-    ...(certificates === null ? {} : { tls: { isUsedByAll: async () => true, settleMs: 0 } }),
+    usesTls: certificates !== null,
     onEnd,
   });
   const exchanges: ExchangeServer = {

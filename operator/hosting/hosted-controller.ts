@@ -39,8 +39,6 @@ type HostedStore = MetadataStore & { readonly uid?: string };
 
 /** What a hosted controller asks of the API server. */
 export interface StorePorts {
-  /** Every process that could host this controller speaks TLS with brokers. */
-  areAllOperatorsNew(): Promise<boolean>;
   storeOf(options: {
     owner: () => MetadataOwner | null;
     isRecovering: boolean;
@@ -67,8 +65,6 @@ export interface Hosting extends Omit<RunEvents, "onBreakdown"> {
 /** A controller with a damaged store is also restarted, because an administrator may have repaired the store. */
 const DAMAGED_AGAIN_MS = 5000;
 const OWNER_AGAIN_MS = 2000;
-/** So long after an upgrade `helm rollback` still works without further steps. */
-const TLS_SETTLE_MS = 3_600_000;
 /** What changes within this time is told once. */
 const TELL_MS = 50;
 /** A controller does not tell when its store ceases to answer. */
@@ -258,7 +254,7 @@ export class HostedController implements ControllerCalls {
         address: () => this.#hosting.address,
         isRecovering,
         untilOldBrokersStop: (brokers) => this.#oldBrokers.untilStopped(brokers),
-        tls: { isUsedByAll: () => this.#ports.areAllOperatorsNew(), settleMs: TLS_SETTLE_MS },
+        usesTls: true,
         claimCheckMs: this.#ports.claimCheckMs,
         clientDnsCacheMs: this.#options.clientDnsCacheMs,
         onEnd: (end) => this.#onEnd(controller, end),

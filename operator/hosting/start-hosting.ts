@@ -35,10 +35,9 @@ interface Parts {
 
 /** Puts together what hosts controllers in a real process. */
 export function startHosting(
-  { podIp, httpPort, podName, podNamespace, memoryLimitBytes }: OperatorOptions,
+  { podIp, httpPort, memoryLimitBytes }: OperatorOptions,
   { logger, config, credentials, election, silentBrokers }: Parts,
 ): { host: ControllerHost; memory: MemoryWatch } {
-  const pod = { podName, podNamespace };
   // Each store bounds its own requests. Under one limit for all, writes that hang would hold up other clusters.
   const client = new ApiClient(config, { connectionsMax: Number.POSITIVE_INFINITY });
   const memory: MemoryWatch = new MemoryWatch({
@@ -62,9 +61,9 @@ export function startHosting(
       if (thread === "own") {
         const heapLimitBytes = memory.roomForThread();
         const threadPorts = { ...own, clock, credentials: () => credentialsOf(config) };
-        return new ThreadRun(threadPorts, { ...setup, pod, program: THREAD_PROGRAM, heapLimitBytes });
+        return new ThreadRun(threadPorts, { ...setup, program: THREAD_PROGRAM, heapLimitBytes });
       }
-      const stores = storePorts({ client, logger: own.logger }, { cluster: setup.cluster, pod });
+      const stores = storePorts({ client, logger: own.logger }, setup.cluster);
       const claimCheckMs = (): number => (1000 * host.clusters.length) / CLAIM_LOOKS_A_SECOND;
       return new MainThreadController({ ...own, ...stores, clock, random, claimCheckMs }, setup);
     },

@@ -2,19 +2,17 @@ import { nodeClock } from "#adapters/node-clock.ts";
 import type { Logger } from "#base/logging.ts";
 import { noAnswer, type Requester } from "../adapters/kubernetes/api-request.ts";
 import { ApiShardObjects } from "../adapters/kubernetes/api-shard-objects.ts";
-import { areOperatorsAlike } from "../adapters/kubernetes/operator-pods.ts";
 import { ShardStore } from "../adapters/kubernetes/shard-store.ts";
+import type { ClusterName } from "../ports/cluster-control.ts";
 import type { StorePorts } from "./hosted-controller.ts";
-import type { ThreadData } from "./thread-calls.ts";
 
 /** One cluster's metadata in the API server. */
 export function storePorts(
   { client, logger }: { client: Requester; logger: Logger },
-  { cluster: { namespace, name: cluster }, pod }: Pick<ThreadData, "cluster" | "pod">,
+  { namespace, name: cluster }: ClusterName,
 ): StorePorts {
   const objectsBy = (through: Requester): ApiShardObjects => new ApiShardObjects(through, { namespace, cluster });
   return {
-    areAllOperatorsNew: () => areOperatorsAlike(client, pod),
     storeOf: ({ owner, isRecovering, mustExist, mayRead }) =>
       new ShardStore(
         { objects: objectsBy(rationed(client, mayRead)), clock: nodeClock, logger },

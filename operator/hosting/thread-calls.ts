@@ -9,9 +9,7 @@ import type { RelayedSocket, SocketCalls, SocketEvents } from "./stream-relay.ts
 export const PING_MS = 250;
 
 /** What a controller's thread is started with. */
-export interface ThreadData extends Omit<RunSetup, "events"> {
-  readonly pod: { readonly podNamespace: string; readonly podName: string };
-}
+export type ThreadData = Omit<RunSetup, "events">;
 
 /** What the main thread asks of a controller's thread. */
 export interface ToThread extends SocketEvents {

@@ -11,7 +11,7 @@ import { ThreadLink } from "./thread-link.ts";
 import { loggerThrough, serveController } from "./thread-service.ts";
 
 assert(parentPort !== null, "this program is a thread of the operator");
-const { cluster, address, pod, isSuspect } = workerData as ThreadData;
+const { cluster, address, isSuspect } = workerData as ThreadData;
 if (isSuspect) lowerThreadPriority();
 const link = new ThreadLink<ToMain>(nodeClock, parentPort);
 const client = new ConnectionPool(async () => {
@@ -19,5 +19,5 @@ const client = new ConnectionPool(async () => {
   if (Error.isError(credentials)) throw credentials;
   return credentials;
 });
-const stores = storePorts({ client, logger: loggerThrough(link) }, { cluster, pod });
+const stores = storePorts({ client, logger: loggerThrough(link) }, cluster);
 serveController(link, { ...stores, clock: nodeClock, random: nodeRandom, address });

@@ -17,7 +17,6 @@ afterEach(() => control?.stop());
 async function start(): Promise<FakeBroker> {
   const credentials = () => Promise.reject(new Error("this thread has its metadata in memory"));
   const thread = {
-    pod: { podName: "operator", podNamespace: "system" },
     program: new URL("./testing/faulty-thread.ts", import.meta.url),
     heapLimitBytes: 48 * 2 ** 20,
   };

@@ -26,7 +26,7 @@ export interface ThreadPorts {
   readonly credentials: () => Promise<Credentials>;
 }
 
-export interface ThreadSetup extends RunSetup, Pick<ThreadData, "pod"> {
+export interface ThreadSetup extends RunSetup {
   readonly program: URL;
   readonly heapLimitBytes: number;
 }

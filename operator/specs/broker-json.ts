@@ -145,7 +145,13 @@ export const configHash = (context: SpecContext): string =>
     ...serviceAccountMetadataOf(context.cluster),
   });
 
-export function brokerJson(context: SpecContext): Record<string, unknown> {
+/**
+ * A broker with a new volume has no metadata yet, and would send its token in plaintext to a peer that declines TLS.
+ * The setting is not part of the hash, and a dynamic value takes precedence.
+ */
+const TLS_ONLY: Config = { "security.inter.broker.protocol": "SSL" };
+
+export function brokerJson(context: SpecContext, { isTlsOnly = false } = {}): Record<string, unknown> {
   const { cluster } = context;
   const { name } = cluster.metadata;
   const namespace = namespaceOf(cluster);
@@ -159,7 +165,11 @@ export function brokerJson(context: SpecContext): Record<string, unknown> {
     listeners: listenersOf(cluster).map((listener) => listenerJson(listener, context)),
     http: { port: BROKER_HTTP_PORT },
     ...httpApiOf(cluster),
-    config: { ...staticConfig(context.config, cluster.spec.replicas), ...httpConfigOf(cluster.spec.http) },
+    config: {
+      ...(isTlsOnly && TLS_ONLY),
+      ...staticConfig(context.config, cluster.spec.replicas),
+      ...httpConfigOf(cluster.spec.http),
+    },
     ...authorizationJson(cluster),
     ...objectStoreJson(cluster),
     logLevel: logLevelOf(cluster),
@@ -209,9 +219,11 @@ export interface ConfigMapOptions {
   readonly ownedKeys: readonly string[];
   /** Versions that pods or templates still name, as they are. */
   readonly kept: Readonly<Record<string, string>>;
+  /** Every broker has an internal certificate, so none needs plaintext. */
+  readonly isTlsOnly?: boolean;
 }
 
-export function configMapOf(context: SpecContext, { ownedKeys, kept }: ConfigMapOptions): KubernetesObject {
+export function configMapOf(context: SpecContext, { ownedKeys, kept, isTlsOnly }: ConfigMapOptions): KubernetesObject {
   const { cluster } = context;
   const names = namesOf(cluster.metadata.name);
   return {
@@ -230,6 +242,6 @@ export function configMapOf(context: SpecContext, { ownedKeys, kept }: ConfigMap
       },
       ownerReferences: [ownerOf(cluster)],
     },
-    data: { ...kept, [configKeyOf(configHash(context))]: canonical(brokerJson(context)) },
+    data: { ...kept, [configKeyOf(configHash(context))]: canonical(brokerJson(context, { isTlsOnly })) },
   };
 }

@@ -17,10 +17,6 @@ rules:
     resources: [leases]
     resourceNames: [tidemark-operator]
     verbs: [get, update, watch]
-  # The operator checks that all its pods run one version before it stores data that an earlier version cannot read.
-  - apiGroups: [""]
-    resources: [pods]
-    verbs: [get, list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -15,7 +15,6 @@ export const QUIET_NETWORK: Network = {
 export const storesWith = (storeOf: StorePorts["storeOf"]): StorePorts => ({
   storeOf,
   setOwner: async () => true,
-  areAllOperatorsNew: async () => false,
 });
 
 export const creationOf = (name: string, partitionCount = 1): AdminRequest => ({

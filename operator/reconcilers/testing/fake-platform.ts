@@ -8,7 +8,11 @@ interface StatefulSetSpec {
   readonly replicas: number;
   readonly template: {
     readonly metadata: object;
-    readonly spec: { readonly containers: readonly object[]; readonly nodeSelector?: object };
+    readonly spec: {
+      readonly containers: readonly object[];
+      readonly volumes?: object;
+      readonly nodeSelector?: object;
+    };
   };
 }
 
@@ -105,8 +109,8 @@ export abstract class FakePlatform {
       annotations: annotations ?? {},
     };
     const fate = this.podFate(name, template);
-    const { containers, nodeSelector } = template.spec;
-    const spec = { nodeName: this.nodeOf(name), containers, ...(nodeSelector && { nodeSelector }) };
+    const { containers, volumes, nodeSelector } = template.spec;
+    const spec = { nodeName: this.nodeOf(name), containers, volumes, ...(nodeSelector && { nodeSelector }) };
     this.kubernetes.put({ apiVersion: "v1", kind: "Pod", metadata, spec, status: this.#podStatus(name, fate) });
   }
 

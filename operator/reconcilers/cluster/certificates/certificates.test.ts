@@ -19,14 +19,52 @@ test("brokers of a new Cluster get a certificate that names the cluster", async 
   expect(secretText(world.kubernetes.see("Secret", TLS), "tls.crt")).toContain("shop.apps.tidemark.internal");
 });
 
-test("brokers of an earlier operator get a certificate with their next restart, and none for that alone", async () => {
-  const world = new World();
-  const refused = { kind: "refused", status: 403, message: "create: 403 forbidden" } as const;
-  world.kubernetes.failures.set(`create Secret ${TLS}`, refused);
+const REFUSED = { kind: "refused", status: 403, message: "create: 403 forbidden" } as const;
+
+const isTlsOnly = (world: World): boolean =>
+  JSON.stringify(world.kubernetes.see("ConfigMap", "shop-config")?.["data"]).includes("security.inter.broker.protocol");
+
+/** Starts brokers as an operator without internal TLS did. The Secret cannot be created until failures are cleared. */
+async function startWithoutCertificate(world: World): Promise<void> {
+  world.kubernetes.failures.set(`create Secret ${TLS}`, REFUSED);
+  world.kubernetes.put(clusterObject());
+  await world.pass();
+  const statefulSet = world.kubernetes.see("StatefulSet", "shop-broker")!;
+  world.kubernetes.put({ ...statefulSet, spec: { ...(statefulSet["spec"] as object), replicas: 3 } });
   await world.start();
-  expect(isMounted(world)).toBe(false);
+}
+
+test("brokers of a new Cluster wait for their certificate, and reject plaintext from their start", async () => {
+  const world = new World();
+  world.kubernetes.failures.set(`create Secret ${TLS}`, REFUSED);
+  await world.start();
+  expect(world.kubernetes.all("Pod")).toEqual([]);
+  expect(world.condition("Progressing")?.message).toContain(`Secret ${TLS}`);
   world.kubernetes.failures.clear();
   await world.pass(20_000);
+  expect([isMounted(world), isTlsOnly(world), restarts(world)]).toEqual([true, true, []]);
+  expect(world.kubernetes.all("Pod")).toHaveLength(3);
+});
+
+test("brokers accept plaintext until the last of them has restarted with a certificate", async () => {
+  const world = new World();
+  await startWithoutCertificate(world);
+  world.kubernetes.failures.clear();
+  world.kubernetes.failures.set("delete Pod", REFUSED);
+  world.edit({}, { "tidemark.dev/restarted-at": "now" });
+  await world.pass(20_000);
+  expect([isMounted(world), isTlsOnly(world)]).toEqual([true, false]);
+  world.kubernetes.failures.clear();
+  await world.pass(90_000);
+  expect(isTlsOnly(world)).toBe(true);
+});
+
+test("brokers of an earlier operator get a certificate with their next restart, and none for that alone", async () => {
+  const world = new World();
+  await startWithoutCertificate(world);
+  expect(isMounted(world)).toBe(false);
+  world.kubernetes.failures.clear();
+  await world.pass(60_000);
   expect(world.kubernetes.see("Secret", TLS)).not.toBeNull();
   expect([isMounted(world), restarts(world)]).toEqual([false, []]);
   world.edit({}, { "tidemark.dev/restarted-at": "now" });
@@ -36,12 +74,9 @@ test("brokers of an earlier operator get a certificate with their next restart, 
 
 test("brokers that the cluster refuses for lack of a certificate are restarted with one", async () => {
   const world = new World();
-  const refused = { kind: "refused", status: 403, message: "create: 403 forbidden" } as const;
-  world.kubernetes.failures.set(`create Secret ${TLS}`, refused);
   world.podFate = (_pod, template) =>
     hasCertificateVolume(template as Record<string, unknown>) ? "ready" : "starting";
-  world.kubernetes.put(clusterObject());
-  await world.pass();
+  await startWithoutCertificate(world);
   const config = { "security.inter.broker.protocol": "SSL" };
   world.control.set({ condition: "active", brokers: [], brokerConfigs: [{ broker: "", config }] });
   await world.pass();
@@ -76,6 +111,6 @@ test.each([
   await world.start();
   expect(world.kubernetes.see("Secret", TLS)?.["data"]).toEqual(data);
   expect(isMounted(world)).toBe(false);
-  expect(world.condition("Ready")?.status).toBe("True");
+  expect(world.kubernetes.all("Pod")).toEqual([]);
   expect(world.condition("Progressing")?.message).toContain(`Secret ${TLS}: the operator does not own this Secret`);
 });

@@ -1,6 +1,7 @@
 import type { V1ContainerStatus, V1Pod, V1PodCondition, V1PodStatus } from "@kubernetes/client-node";
 import { fieldsOf, type Json, type KubernetesObject } from "../../../ports/kubernetes.ts";
 import { CERTIFICATES_ANNOTATION, KUBECTL_RESTART_ANNOTATION, ordinalOf } from "../../../specs/naming.ts";
+import { hasCertificateVolume } from "../../../specs/pod.ts";
 import { momentOf } from "../../../resources/timestamp.ts";
 
 /** What a reconciler reads of a broker's pod. */
@@ -38,6 +39,8 @@ export interface BrokerPod {
   readonly certificates: string | null;
   /** When `kubectl rollout restart` had been said last as it was made; null: never. */
   readonly kubectlRestart: string | null;
+  /** Set if it has no internal certificate, and so uses plaintext with the other processes. */
+  readonly lacksCertificate?: true;
   /** Set if the broker container is ready and another container is not, which makes the pod not ready. */
   readonly unreadySidecar?: Sidecar;
 }
@@ -132,6 +135,7 @@ export function brokerPodOf(pod: KubernetesObject): BrokerPod | null {
     kubectlRestart: pod.metadata.annotations?.[KUBECTL_RESTART_ANNOTATION] ?? null,
     certificates: pod.metadata.annotations?.[CERTIFICATES_ANNOTATION] ?? null,
     hasBrokerLabel: pod.metadata.labels?.["tidemark.dev/broker-id"] !== undefined,
+    ...(!hasCertificateVolume({ ...(spec && { spec }) }) && { lacksCertificate: true }),
     ...(unreadySidecar && { unreadySidecar }),
   };
 }

@@ -197,11 +197,12 @@ function actionsOf(
     planStatefulSet(context, null, { isProven: false, rollback: null, replaced: null });
   const isRecreated = storage.isRemade && statefulSet !== null && !isFrozen;
   const isNodeContested = !isFrozen && isPlacingBroker(observed, facts.replacement, context);
+  const isTlsOnly = context.hasCertificate && !observed.pods.some((pod) => pod.lacksCertificate);
   const actions: Action[] = [
     ...objectActions(context, budget),
     ...outsideServiceActions(outside, observed.services),
     ...routeActions(observed, facts.routes, { served, brokers }),
-    apply(configMapOf(context, { ownedKeys: dynamic.ownedKeys, kept: keptVersions(observed) })),
+    apply(configMapOf(context, { ownedKeys: dynamic.ownedKeys, kept: keptVersions(observed), isTlsOnly })),
     ...certificateActions(observed),
     ...unwantedObjectActions(observed, { served, outside, budget }),
     ...additions,
@@ -257,9 +258,10 @@ function effectiveListeners(observed: ClusterObserved, brokers: number) {
   const routable = listenersOf(served).some(hasRoutes) ? routableBrokers(routes, pods) : brokers;
   const awaitsRoutes = (served !== cluster && !isRouted) || Math.max(routable, present) < brokers;
   /** Number of brokers that have their addresses and certificates, and may be scheduled now. */
-  const startable = hasCertificates(served)
-    ? Math.min(advertised.ready, routable, schedulableBrokers(cluster.spec, pods), startableBrokers(observed))
-    : 0;
+  const startable =
+    hasCertificates(served) && (observed.hasCertificate || present > 0)
+      ? Math.min(advertised.ready, routable, schedulableBrokers(cluster.spec, pods), startableBrokers(observed))
+      : 0;
   return { wanted, served, advertised, isCertified, startable, routes, awaitsRoutes };
 }
 

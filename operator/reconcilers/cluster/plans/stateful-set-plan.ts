@@ -153,7 +153,7 @@ export function withCertificateOf(
 ): SpecContext {
   const isMounted = hasCertificateVolume(templateOf(statefulSet));
   const without = { ...context, hasCertificate: false };
-  const isChanging = statefulSet === null || hasOldTemplate(statefulSet, without);
+  const isChanging = (replicasOf(statefulSet) ?? 0) === 0 || hasOldTemplate(statefulSet, without);
   const isDue = context.hasCertificate && (isChanging || isPlaintextRefused(status));
   return isMounted || isDue ? { ...context, hasCertificate: true } : without;
 }

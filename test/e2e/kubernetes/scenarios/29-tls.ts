@@ -1,13 +1,9 @@
-import path from "node:path";
-import { run as runToEnd, until } from "../../../harness/kubernetes/shell.ts";
+import assert from "node:assert/strict";
 import { killContainer } from "../containers.ts";
 import { type Context, figuresOf } from "../context.ts";
 import { roll } from "../roll.ts";
 
 export const name = "refuse plaintext between processes, then lose the operator and roll";
-
-const KEY = "security.inter.broker.protocol";
-const command = path.join(import.meta.dirname, "../../../../cli/main.ts");
 
 /** Asks a broker for what only processes of the cluster may ask, with the token and without TLS. */
 const ASK = `
@@ -21,24 +17,18 @@ fetch(url, { method: "POST", headers, body: "{}" }).then(({ status }) => console
 /** Clients notice nothing when only TLS is left between brokers and operators, and all of them are replaced. */
 export async function run(context: Context): Promise<string> {
   const { kube, cluster, operatorNamespace } = context;
-  const where = ["--cluster", `${cluster.namespace}/${cluster.name}`, "--kubeconfig", kube.kubeconfigFile];
-  const configs = (...args: string[]): Promise<string> =>
-    runToEnd(process.execPath, [command, "configs", ...args, "--broker", "all", ...where]);
   const statusWithoutTls = async (): Promise<string> => {
     const [broker] = await kube.brokerPods(cluster);
     const pod = broker?.metadata?.name ?? "";
     return (await kube.kubectl(["--namespace", cluster.namespace, "exec", pod, "--", "node", "-e", ASK])).trim();
   };
   const outcome = await context.underLoad(async (topic) => {
-    const before = await statusWithoutTls();
-    // Refused while a broker does not speak TLS.
-    await configs("set", `${KEY}=SSL`);
-    await until("plaintext is refused", async () => (await statusWithoutTls()) === "401", { limitMs: 10_000 });
+    assert.equal(await statusWithoutTls(), "401", "a new Cluster rejects plaintext on its internal port");
     await killContainer(await kube.activeOperator(operatorNamespace));
     await roll(context);
     await context.whole(topic);
-    await configs("unset", KEY);
-    return `a request without TLS was answered ${before}, then 401`;
+    assert.equal(await statusWithoutTls(), "401", "a restarted broker rejects plaintext");
+    return "requests without TLS were answered 401";
   });
   return `${outcome.told}; ${figuresOf(outcome)}`;
 }
