@@ -1679,8 +1679,9 @@ spec:
                         Defaults to true.
                     networkPolicyPeers:
                       type: array
-                      description: Sources that may connect to the API, besides the Cluster's brokers and mirror; [] admits no others. If
-                        omitted, all.
+                      description: "Sources that may connect to the API, besides the Cluster's brokers and mirror; [] admits no others. If
+                        omitted, the sources that the listeners admit with the same credentials; with records: false,
+                        all."
                       maxItems: 16
                       items:
                         type: object
@@ -2019,15 +2020,15 @@ spec:
                               message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
                     networkPolicyPeers:
                       type: array
-                      description: Pods that may connect to the console, such as an Ingress controller. With [], only kubectl port-forward
-                        reaches it. If omitted, all sources may connect, as to the listeners.
-                      maxItems: 8
+                      description: Sources that may connect to the console, such as an Ingress controller. With [], only kubectl port-forward
+                        reaches it. If omitted, the sources that the listeners admit with the same credentials.
+                      maxItems: 16
                       items:
                         type: object
-                        description: Pods that may connect, as in a NetworkPolicy.
+                        description: A source that may connect, as in a NetworkPolicy.
                         x-kubernetes-validations:
-                          - rule: has(self.namespaceSelector) || has(self.podSelector)
-                            message: must have a namespaceSelector or a podSelector
+                          - rule: has(self.ipBlock) != (has(self.namespaceSelector) || has(self.podSelector))
+                            message: must have either an ipBlock or selectors (namespaceSelector, podSelector)
                         x-kubernetes-preserve-unknown-fields: true
                         properties:
                           namespaceSelector:
@@ -2122,6 +2123,33 @@ spec:
                                         type: string
                                         maxLength: 63
                                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                          ipBlock:
+                            type: object
+                            description: Source addresses, as the broker's node sees them.
+                            required:
+                              - cidr
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              cidr:
+                                type: string
+                                description: An IP address range, such as 10.0.0.0/8.
+                                minLength: 1
+                                maxLength: 49
+                                x-kubernetes-validations:
+                                  - rule: isCIDR(self)
+                                    message: must be a CIDR range, such as 10.0.0.0/8 or 192.0.2.7/32
+                              except:
+                                type: array
+                                description: Excluded parts of the range.
+                                maxItems: 16
+                                items:
+                                  type: string
+                                  description: An IP address range, such as 10.0.0.0/8.
+                                  minLength: 1
+                                  maxLength: 49
+                                  x-kubernetes-validations:
+                                    - rule: isCIDR(self)
+                                      message: must be a CIDR range, such as 10.0.0.0/8 or 192.0.2.7/32
                     resources:
                       type: object
                       description: Resources of the console's container. Defaults to requests of 50m CPU and 128Mi of memory, and a limit of

@@ -185,8 +185,9 @@ const specSchema = closed(
     ),
     networkPolicy: Type.Optional(
       enabledByDefault(
-        "NetworkPolicy: the Kafka and HTTP API ports are open to all; port 8081 only to brokers, the operator " +
-          "and Prometheus. networkPolicyPeers in listeners, http and monitoring replace these sources.",
+        "NetworkPolicy: the listeners admit all sources, the HTTP API those of the listeners, and port 8081 only " +
+          "brokers, the operator and Prometheus. networkPolicyPeers in listeners, http and monitoring replace these " +
+          "sources.",
       ),
     ),
     monitoring: Type.Optional(monitoringSchema),

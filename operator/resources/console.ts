@@ -3,20 +3,10 @@ import { matching, rules } from "./cel.ts";
 import { oidcSchema } from "./console-oidc.ts";
 import { closed, objectName, onKubernetes } from "./fields.ts";
 import { tlsSchema } from "./listener-tls.ts";
-import { peerSelectors } from "./network-peers.ts";
+import { peersSchema } from "./network-peers.ts";
 import { resourcesSchema } from "./pod-fields.ts";
 
 export const IDLE_TIMEOUT_SECONDS = 1800;
-
-const peerSchema = closed(peerSelectors, {
-  description: "Pods that may connect, as in a NetworkPolicy.",
-  ...rules({
-    rule: "has(self.namespaceSelector) || has(self.podSelector)",
-    message: "must have a namespaceSelector or a podSelector",
-    holds: (peer: { namespaceSelector?: object; podSelector?: object }) =>
-      (peer.namespaceSelector ?? peer.podSelector) !== undefined,
-  }),
-});
 
 /** Also for the source registry of a mirror. */
 export const registrySchema = (description: string, onChange: string) =>
@@ -121,13 +111,9 @@ export const consoleSchema = closed(
         "The console reloads it without a restart.",
       ),
     ),
-    networkPolicyPeers: Type.Optional(
-      Type.Array(peerSchema, {
-        maxItems: 8,
-        description:
-          "Pods that may connect to the console, such as an Ingress controller. With [], only kubectl port-forward " +
-          "reaches it. If omitted, all sources may connect, as to the listeners.",
-      }),
+    networkPolicyPeers: peersSchema(
+      "Sources that may connect to the console, such as an Ingress controller. With [], only kubectl port-forward " +
+        "reaches it. If omitted, the sources that the listeners admit with the same credentials.",
     ),
     resources: Type.Optional(
       resourcesSchema({

@@ -61,7 +61,7 @@ export const httpSchema = closed(
     ),
     networkPolicyPeers: peersSchema(
       "Sources that may connect to the API, besides the Cluster's brokers and mirror; [] admits no others. " +
-        "If omitted, all.",
+        "If omitted, the sources that the listeners admit with the same credentials; with records: false, all.",
     ),
   },
   {

@@ -15,7 +15,7 @@ export const cidrSchema = Type.String({
   }),
 });
 
-export const peerSelectors = {
+const peerSelectors = {
   namespaceSelector: Type.Optional(
     labelSelector("Namespaces of the pods; {} selects all. If omitted, the Cluster's namespace."),
   ),
@@ -49,6 +49,12 @@ export type NetworkPeer = Static<typeof peerSchema>;
 
 export const peersSchema = (description: string) =>
   Type.Optional(Type.Array(peerSchema, { maxItems: 16, description, ...onKubernetes }));
+
+export const ANY_ADDRESS = "0.0.0.0/0";
+
+/** The explicit form of "all sources". */
+export const admitsEverySource = (peers: readonly NetworkPeer[]): boolean =>
+  peers.some(({ ipBlock }) => ipBlock?.cidr === ANY_ADDRESS && ipBlock.except === undefined);
 
 interface WithPeers {
   readonly networkPolicyPeers?: readonly NetworkPeer[];

@@ -11,6 +11,7 @@ import { base64 } from "./certificates.ts";
 import { componentMetadataOf, componentPodSpecOf, componentSelectorOf } from "./component.ts";
 import type { DesiredConsole } from "./console-settings.ts";
 import { canonical } from "./hash.ts";
+import { defaultConsolePeersOf } from "./listener-peers.ts";
 import { namesOf, selectorOf } from "./naming.ts";
 import { isExternal } from "./services.ts";
 import { textIn } from "./user-secret.ts";
@@ -69,8 +70,8 @@ export function consoleSecretOf(
 
 /** Null if the Cluster turns NetworkPolicies off and the console names no peers. */
 export function consolePolicyOf(desired: DesiredConsole, service: KubernetesObject): KubernetesObject | null {
-  const { cluster, spec, settings } = desired;
-  const { networkPolicyPeers: from } = spec;
+  const { cluster, spec, listener, settings } = desired;
+  const from = spec.networkPolicyPeers ?? defaultConsolePeersOf(cluster, listener);
   if (from === undefined && cluster.spec.networkPolicy?.enabled === false) return null;
   const rule = { ports: [{ port: settings.port, protocol: "TCP" }], ...(from === undefined ? {} : { from }) };
   const egress = egressOf(desired);

@@ -5,6 +5,8 @@ import { type Component, componentSelectorOf } from "./component.ts";
 import { consoleListenerOf } from "./console-settings.ts";
 import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
+import { canonical } from "./hash.ts";
+import { defaultApiPeersOf } from "./listener-peers.ts";
 import { mirrorListenerOf } from "./mirror-settings.ts";
 import { labelsOf, retainedLabelsOf, namesOf, ownerOf, selectorOf } from "./naming.ts";
 import { serviceAccountMetadataOf } from "./object-store.ts";
@@ -18,22 +20,21 @@ const meta = (cluster: ClusterResource, name: string) => ({
 
 const tcp = (port: number): object => ({ port, protocol: "TCP" });
 
-/**
- * Kafka's listeners, and the HTTP API where there is one, are open to all; the brokers' own HTTP port, which
- * replication and metrics share, to brokers of this cluster, to the operator, and to whoever scrapes. Every request
- * that could do harm there needs the token besides. `networkPolicyPeers` replace "all" and the scrapers.
- */
-export function networkPolicyOf(cluster: ClusterResource, operatorNamespace: string): KubernetesObject {
-  const { name } = cluster.metadata;
+/** By port: the `from` of its present rule, beyond which the port must admit no source yet. */
+export type KeptSources = ReadonlyMap<number, readonly object[]>;
+
+/** The listeners and the HTTP API with their peers, besides the brokers. Undefined admits all sources. */
+function clientPortsOf(cluster: ClusterResource): { port: number; peers: readonly object[] | undefined }[] {
   const apiPort = httpApiPortOf(cluster);
-  const { http, mirror, monitoring } = cluster.spec;
+  const { http, mirror, console } = cluster.spec;
   const podsOf = (component: Component, connects: boolean): object[] =>
-    connects ? [{ podSelector: { matchLabels: componentSelectorOf(component, name) } }] : [];
-  const apiPeers = http?.networkPolicyPeers && [
-    ...podsOf("mirror", mirror?.schemaRegistry !== undefined),
-    ...http.networkPolicyPeers,
-  ];
-  const ports = [
+    connects ? [{ podSelector: { matchLabels: componentSelectorOf(component, cluster.metadata.name) } }] : [];
+  const byDefault = defaultApiPeersOf(cluster);
+  const apiPeers =
+    http?.networkPolicyPeers ??
+    (byDefault && [...podsOf("console", console?.schemaRegistry !== undefined), ...byDefault]);
+  const api = { peers: apiPeers && [...podsOf("mirror", mirror?.schemaRegistry !== undefined), ...apiPeers] };
+  return [
     ...listenersOf(cluster).map(({ name: listener, port, networkPolicyPeers: peers }) => ({
       port,
       peers: peers && [
@@ -42,10 +43,33 @@ export function networkPolicyOf(cluster: ClusterResource, operatorNamespace: str
         ...peers,
       ],
     })),
-    ...(apiPort === null ? [] : [{ port: apiPort, peers: apiPeers }]),
+    ...(apiPort === null ? [] : [{ port: apiPort, ...api }]),
   ];
-  const open = ports.filter(({ peers }) => peers === undefined).map(({ port }) => tcp(port));
+}
+
+function limitedTo(kept: readonly object[] | undefined, from: readonly object[] | undefined): typeof from {
+  if (kept === undefined) return from;
+  const known = new Set(kept.map((peer) => canonical(peer)));
+  return from?.every((peer) => known.has(canonical(peer))) ? from : kept;
+}
+
+/**
+ * The listeners admit their `networkPolicyPeers`, or else all sources. The internal port, which replication and metrics
+ * share, admits this cluster's brokers, the operator and the scrapers; all but probes and metrics also need the token.
+ */
+export function networkPolicyOf(
+  cluster: ClusterResource,
+  operatorNamespace: string,
+  kept: KeptSources = new Map(),
+): KubernetesObject {
+  const { name } = cluster.metadata;
+  const { monitoring } = cluster.spec;
   const brokers = { podSelector: { matchLabels: selectorOf(name) } };
+  const ports = clientPortsOf(cluster).map(({ port, peers }) => ({
+    port,
+    from: limitedTo(kept.get(port), peers && [brokers, ...peers]),
+  }));
+  const open = ports.filter(({ from }) => from === undefined).map(({ port }) => tcp(port));
   const operator = {
     namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": operatorNamespace } },
     podSelector: { matchLabels: { "app.kubernetes.io/name": OPERATOR_SERVICE } },
@@ -64,7 +88,7 @@ export function networkPolicyOf(cluster: ClusterResource, operatorNamespace: str
       ingress: [
         // A rule with empty `ports` would open all ports, and one with an empty `from` would admit all sources.
         ...(open.length === 0 ? [] : [{ ports: open }]),
-        ...ports.flatMap(({ port, peers }) => (peers ? [{ from: [brokers, ...peers], ports: [tcp(port)] }] : [])),
+        ...ports.flatMap(({ port, from }) => (from ? [{ from, ports: [tcp(port)] }] : [])),
         {
           from: [brokers, operator, ...(monitoring?.networkPolicyPeers ?? [scrapers])],
           ports: [tcp(BROKER_HTTP_PORT)],

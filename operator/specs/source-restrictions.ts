@@ -1,4 +1,4 @@
-import type { NetworkPeer } from "../resources/network-peers.ts";
+import { ANY_ADDRESS, admitsEverySource, type NetworkPeer } from "../resources/network-peers.ts";
 import { listenersOf } from "./broker-json.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { HTTP_ENDPOINT } from "./listener-endpoints.ts";
@@ -13,8 +13,6 @@ export interface SourceRestriction {
 
 type State = "restricted" | "open" | "omitted";
 
-const ANY_ADDRESS = "0.0.0.0/0";
-
 function stateOfRanges(ranges: readonly string[] | undefined): State {
   if (ranges === undefined) return "omitted";
   return ranges.length === 0 || ranges.includes(ANY_ADDRESS) ? "open" : "restricted";
@@ -22,8 +20,7 @@ function stateOfRanges(ranges: readonly string[] | undefined): State {
 
 function stateOfPeers(peers: readonly NetworkPeer[] | undefined): State {
   if (peers === undefined) return "omitted";
-  const isOpen = peers.some(({ ipBlock }) => ipBlock?.cidr === ANY_ADDRESS && ipBlock.except === undefined);
-  return isOpen ? "open" : "restricted";
+  return admitsEverySource(peers) ? "open" : "restricted";
 }
 
 /** The fields in this state, among those that could have an effect in the Cluster. */

@@ -11,6 +11,11 @@ export const intended: readonly Intended[] = [
     reason: "A power loss on all replicas lost acknowledged records.",
   })),
   {
+    name: ".Values.clusterSecurity default",
+    what: 'was "Open", is "Secure"',
+    reason: "Every pod of every namespace could read and delete every topic of a new Cluster.",
+  },
+  {
     name: "broker config log.comparison.loss.timeout.ms default",
     what: "was 300000, is -1",
     reason: "The expired wait lost acknowledged records that an absent broker had on its disk.",
@@ -31,6 +36,21 @@ export const corrected: readonly Corrected[] = [
     title: "Every record is synced to disk before it is acknowledged",
     reason: "A power loss on all replicas lost acknowledged records.",
     test: "controller/machine/scenarios.test.ts",
+  },
+  {
+    title: "A new Cluster on Kubernetes is `Secure`",
+    reason: "Every pod of every namespace could read and delete every topic.",
+    test: "operator/reconcilers/cluster/security/chosen-security.test.ts",
+  },
+  {
+    title: "A new external listener without authentication needs `security: Open`",
+    reason: "One line put an open cluster on a public load balancer.",
+    test: "operator/reconcilers/cluster/security/exposure-hold.test.ts",
+  },
+  {
+    title: "The HTTP API and the console admit only the listeners' sources",
+    reason: "Pods that a listener's peers excluded read its records on these ports.",
+    test: "test/e2e/kubernetes/reachable-records.test.ts",
   },
   {
     title: "The npm package and a clone need Node 26 or later",

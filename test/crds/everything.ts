@@ -172,7 +172,7 @@ export const wholeCluster: Value = {
     basePath: "/kafka",
     idleTimeoutSeconds: 600,
     schemaRegistry: { url: "https://schemas.example.org", secretName: "registry" },
-    networkPolicyPeers: [{ namespaceSelector: selector, podSelector: selector }],
+    networkPolicyPeers,
     resources: { requests: least, limits: most },
   },
   authorization: { mode: "Report", superUsers: ["User:root"] },

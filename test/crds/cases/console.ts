@@ -37,7 +37,7 @@ export const consoleCases: readonly CreateCase[] = [
     create(`the registry ${url}`, { schemaRegistry: { url } }, "must be an http:// or https:// URL"),
   ),
   create("peers in all namespaces", { networkPolicyPeers: [{ namespaceSelector: {} }] }),
-  create("an empty peer", { networkPolicyPeers: [{}] }, "must have a namespaceSelector or a podSelector"),
+  create("an empty peer", { networkPolicyPeers: [{}] }, "must have either an ipBlock or selectors"),
   ...["cpu", "memory", "ephemeral-storage"].flatMap((name) => [
     create(
       `a request of ${name} above its limit`,

@@ -23,7 +23,7 @@ const refusedByRules: Readonly<Record<string, string>> = {
   "spec.listeners[1].expose.hostTemplate: as long as may be": "contains {ordinal} or {pod}",
   "spec.listeners[0].loadBalancerSourceRanges[0]: as long as may be": "must be a CIDR range",
   ...Object.fromEntries(
-    ["listeners[1]", "http", "monitoring"].flatMap((parent) =>
+    ["listeners[1]", "http", "console", "monitoring"].flatMap((parent) =>
       ["cidr", "except[0]"].map((field) => [
         `spec.${parent}.networkPolicyPeers[0].ipBlock.${field}: as long as may be`,
         "must be a CIDR range",

@@ -9,7 +9,7 @@ import type { SpecContext } from "../../../specs/context.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { disruptionBudgetOf, retirementBudgetOf } from "../../../specs/disruption-budget.ts";
 import { BROKER_LABEL, CLUSTER_LABEL, namesOf } from "../../../specs/naming.ts";
-import { networkPolicyOf, podMonitorOf, serviceAccountOf } from "../../../specs/policies.ts";
+import { type KeptSources, networkPolicyOf, podMonitorOf, serviceAccountOf } from "../../../specs/policies.ts";
 import { bootstrapServiceOf, headlessServiceOf, httpServiceOf, isExternal } from "../../../specs/services.ts";
 import type { MoveRequest } from "../../reassignment-requests.ts";
 import {
@@ -41,7 +41,11 @@ const hasInternalListener = (cluster: ClusterResource): boolean =>
   listenersOf(cluster).some((listener) => !isExternal(listener));
 
 /** The objects that every Cluster has, and those that its spec asks for. */
-export function objectActions(context: SpecContext, { budget, protectedPods, ifVersion }: BudgetPlan): Action[] {
+export function objectActions(
+  context: SpecContext,
+  { budget, protectedPods, ifVersion }: BudgetPlan,
+  keptSources: KeptSources,
+): Action[] {
   const { cluster, operatorNamespace } = context;
   const { podDisruptionBudget, networkPolicy, monitoring } = cluster.spec;
   const apiPort = httpApiPortOf(cluster);
@@ -53,7 +57,7 @@ export function objectActions(context: SpecContext, { budget, protectedPods, ifV
     ...(monitoring?.podMonitor?.enabled === true ? [podMonitorOf(cluster)] : []),
   ];
   const budgets = podDisruptionBudget?.enabled === false ? [] : [disruptionBudgetOf(cluster, budget)];
-  const policies = networkPolicy?.enabled === false ? [] : [networkPolicyOf(cluster, operatorNamespace)];
+  const policies = networkPolicy?.enabled === false ? [] : [networkPolicyOf(cluster, operatorNamespace, keptSources)];
   return [
     ...objects.map(apply),
     ...(budgets.length > 0 && protectedPods.length > 0 ? [apply(retirementBudgetOf(cluster, protectedPods))] : []),

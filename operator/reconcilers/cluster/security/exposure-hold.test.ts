@@ -70,3 +70,19 @@ test("a listener is exposed only after every broker requires authentication on i
   await world.pass();
   expect(outside(world)).toContain("internal");
 });
+
+test("the HTTP API admits more sources only after the roll that makes it require authentication", async () => {
+  const world = new World();
+  const secure = { name: "secure", port: 9093 };
+  const old = { ...INTERNAL, security: "Open" as const, networkPolicyPeers: [] };
+  const openPorts = (): unknown => world.kubernetes.see("NetworkPolicy", "shop-broker")?.["spec"];
+  const ports = (...numbers: number[]) => ({ ports: numbers.map((port) => ({ port, protocol: "TCP" })) });
+  await world.start({ security: "Secure", listeners: [old, secure], http: { security: "Open" } });
+  world.kubernetes.failures.set("delete Pod", { kind: "refused", status: 403, message: "forbidden" });
+  world.edit({ listeners: [secure], http: {} });
+  await world.pass();
+  expect(openPorts()).toHaveProperty("ingress.0", ports(9093));
+  world.kubernetes.failures.clear();
+  await world.pass(90_000);
+  expect(openPorts()).toHaveProperty("ingress.0", ports(9093, 8082));
+});
