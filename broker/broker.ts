@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import type { Incarnation } from "#base/ids.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import { Metrics } from "#base/metrics.ts";
+import { effectiveBrokerConfig, NO_BROKER_CONFIG } from "#contract/config-values.ts";
 import { abilitiesOf } from "#contract/abilities.ts";
 import { CONTRACT_VERSION, type Refused, type Registration } from "#contract/control.ts";
 import { ANNOUNCE_PATH, KAFKA_PATH, PEER_VIEW_PATH, REPAIR_PATH, REPLICATION_PATH } from "#contract/internal-routes.ts";
@@ -108,7 +109,8 @@ export class Broker {
 
   /** Whether inter-broker and controller connections may use plaintext, according to this broker's metadata. */
   get allowsPlaintext(): boolean {
-    return this.#running?.allowsPlaintext ?? true;
+    if (this.#running !== null) return this.#running.allowsPlaintext;
+    return !effectiveBrokerConfig({ ...NO_BROKER_CONFIG, static: this.#setup.config }).isPlaintextRefused;
   }
 
   /** The dependencies of the HTTP API; null until `start` has finished. */

@@ -114,7 +114,7 @@ export class SupervisedController implements ClusterControl {
 
   /** See `Controller.allowsPlaintext`. Between two controllers it is what the last one knew. */
   get allowsPlaintext(): boolean {
-    return this.#vitals.allowsPlaintext;
+    return this.#vitals.allowsPlaintext && this.#options.isTlsOnly !== true;
   }
 
   get breakdown(): Breakdown | null {
@@ -263,7 +263,7 @@ export class SupervisedController implements ClusterControl {
   #onVitals(vitals: Vitals): void {
     const silent = vitals.isOpen && !this.#vitals.isOpen ? (this.#ports.silentBrokers?.() ?? []) : [];
     if (silent.length > 0) void this.#run?.call("noteSilence", silent);
-    this.#vitals = vitals.isOpen ? vitals : { ...vitals, allowsPlaintext: this.allowsPlaintext };
+    this.#vitals = vitals.isOpen ? vitals : { ...vitals, allowsPlaintext: this.#vitals.allowsPlaintext };
     this.hasStarted ||= vitals.isOpen;
     if (vitals.isOpen) this.#opened.resolve();
     if (vitals.isSettled) this.#settled.resolve();

@@ -31,6 +31,8 @@ export interface ClusterControlOptions {
   readonly countsByNode?: boolean;
   /** The cluster's internal token: the current one first, then those still accepted. Never empty. */
   readonly tokens: readonly string[];
+  /** No broker needs plaintext, so it is rejected even while the controller has no metadata that says so. */
+  readonly isTlsOnly?: boolean;
   /** Null: the metadata objects outlive the Cluster (deletionPolicy Retain). */
   readonly metadataOwner: MetadataOwner | null;
   /** While this is set, the owner of the metadata objects is not changed. */

@@ -13,6 +13,7 @@ import type { DesiredConsole } from "./console-settings.ts";
 import { canonical } from "./hash.ts";
 import { defaultConsolePeersOf } from "./listener-peers.ts";
 import { namesOf, selectorOf } from "./naming.ts";
+import { commonSources, type Sources } from "./policy-sources.ts";
 import { isExternal } from "./services.ts";
 import { textIn } from "./user-secret.ts";
 
@@ -68,10 +69,17 @@ export function consoleSecretOf(
   };
 }
 
-/** Null if the Cluster turns NetworkPolicies off and the console names no peers. */
-export function consolePolicyOf(desired: DesiredConsole, service: KubernetesObject): KubernetesObject | null {
+/**
+ * Null if the Cluster turns NetworkPolicies off and the console names no peers.
+ * @param kept  the sources beyond which none is admitted yet.
+ */
+export function consolePolicyOf(
+  desired: DesiredConsole,
+  service: KubernetesObject,
+  kept?: Sources,
+): KubernetesObject | null {
   const { cluster, spec, listener, settings } = desired;
-  const from = spec.networkPolicyPeers ?? defaultConsolePeersOf(cluster, listener);
+  const from = commonSources(spec.networkPolicyPeers ?? defaultConsolePeersOf(cluster, listener), kept);
   if (from === undefined && cluster.spec.networkPolicy?.enabled === false) return null;
   const rule = { ports: [{ port: settings.port, protocol: "TCP" }], ...(from === undefined ? {} : { from }) };
   const egress = egressOf(desired);

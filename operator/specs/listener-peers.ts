@@ -1,8 +1,9 @@
-import { admitsEverySource, type NetworkPeer } from "../resources/network-peers.ts";
+import { admitsEverySource } from "../resources/network-peers.ts";
 import { type Listener, listenersOf } from "./broker-json.ts";
 import { passwordMechanismOf } from "./component-listener.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { canonical } from "./hash.ts";
+import { commonSources, type Sources } from "./policy-sources.ts";
 import { protectionOf } from "./protection.ts";
 
 /*
@@ -10,8 +11,6 @@ import { protectionOf } from "./protection.ts";
  * only the sources that may use all those credentials on a listener, so that neither bypasses a listener's peers.
  * Every function takes a Cluster with `security` written out, and returns undefined if all sources are admitted.
  */
-
-type Peers = readonly NetworkPeer[] | undefined;
 
 /** What a client presents. Both are null for an anonymous client. */
 interface Credentials {
@@ -40,7 +39,7 @@ function credentialsOf(listener: Listener): Credentials[] {
 }
 
 /** The sources that get the same access with these credentials on some listener. */
-function peersWith(cluster: ClusterResource, { login, certificate }: Credentials): Peers {
+function peersWith(cluster: ClusterResource, { login, certificate }: Credentials): Sources {
   const { authorization, isAnonymousSuperUser } = protectionOf(cluster);
   const hasAnonymousFullAccess = authorization !== "Enforce" || isAnonymousSuperUser;
   const suffices = (own: Credentials): boolean => {
@@ -51,21 +50,15 @@ function peersWith(cluster: ClusterResource, { login, certificate }: Credentials
   const lists = listenersOf(cluster)
     .filter((listener) => credentialsOf(listener).some(suffices))
     .map(({ networkPolicyPeers }) => networkPolicyPeers);
-  return lists.every((peers): peers is NetworkPeer[] => peers !== undefined && !admitsEverySource(peers))
-    ? lists.flat()
-    : undefined;
+  if (lists.some((peers) => peers === undefined || admitsEverySource(peers))) return undefined;
+  return [...new Map(lists.flatMap((peers = []) => peers).map((peer) => [canonical(peer), peer])).values()];
 }
 
-/** A NetworkPolicy cannot intersect selectors, so a peer counts only if every restricted list has it literally. */
-function peersWithAll(cluster: ClusterResource, all: readonly Credentials[]): Peers {
-  const lists = all.map((credentials) => peersWith(cluster, credentials)).filter((peers) => peers !== undefined);
-  const [first, ...others] = lists.map((peers) => new Map(peers.map((peer) => [canonical(peer), peer])));
-  if (first === undefined) return undefined;
-  return [...first].flatMap(([key, peer]) => (others.every((peers) => peers.has(key)) ? [peer] : []));
-}
+const peersWithAll = (cluster: ClusterResource, all: readonly Credentials[]): Sources =>
+  all.map((credentials) => peersWith(cluster, credentials)).reduce(commonSources, undefined);
 
 /** The sources of the HTTP API while `http.networkPolicyPeers` is omitted. */
-export function defaultApiPeersOf(cluster: ClusterResource): Peers {
+export function defaultApiPeersOf(cluster: ClusterResource): Sources {
   const { http } = cluster.spec;
   if (http === undefined || http.records === false) return undefined;
   const isAccepted = (credentials: Credentials): boolean =>
@@ -74,7 +67,7 @@ export function defaultApiPeersOf(cluster: ClusterResource): Peers {
 }
 
 /** The sources of the console that connects to `listener`, while `console.networkPolicyPeers` is omitted. */
-export function defaultConsolePeersOf(cluster: ClusterResource, listener: Listener): Peers {
+export function defaultConsolePeersOf(cluster: ClusterResource, listener: Listener): Sources {
   const accepted = credentialsOf(listener).filter(({ certificate }) => certificate === null);
   return peersWithAll(cluster, accepted);
 }

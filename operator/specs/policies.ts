@@ -1,14 +1,15 @@
 import type { KubernetesObject } from "../ports/kubernetes.ts";
 import { BROKER_HTTP_PORT, BROKER_HTTP_PORT_NAME } from "../resources/listeners.ts";
+import type { NetworkPeer } from "../resources/network-peers.ts";
 import { httpApiPortOf, listenersOf, OPERATOR_SERVICE } from "./broker-json.ts";
 import { type Component, componentSelectorOf } from "./component.ts";
 import { consoleListenerOf } from "./console-settings.ts";
 import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
-import { canonical } from "./hash.ts";
 import { defaultApiPeersOf } from "./listener-peers.ts";
 import { mirrorListenerOf } from "./mirror-settings.ts";
 import { labelsOf, retainedLabelsOf, namesOf, ownerOf, selectorOf } from "./naming.ts";
+import { commonSources, type KeptSources, type Sources } from "./policy-sources.ts";
 import { serviceAccountMetadataOf } from "./object-store.ts";
 
 const meta = (cluster: ClusterResource, name: string) => ({
@@ -20,14 +21,11 @@ const meta = (cluster: ClusterResource, name: string) => ({
 
 const tcp = (port: number): object => ({ port, protocol: "TCP" });
 
-/** By port: the `from` of its present rule, beyond which the port must admit no source yet. */
-export type KeptSources = ReadonlyMap<number, readonly object[]>;
-
 /** The listeners and the HTTP API with their peers, besides the brokers. Undefined admits all sources. */
-function clientPortsOf(cluster: ClusterResource): { port: number; peers: readonly object[] | undefined }[] {
+function clientPortsOf(cluster: ClusterResource): { port: number; peers: Sources }[] {
   const apiPort = httpApiPortOf(cluster);
   const { http, mirror, console } = cluster.spec;
-  const podsOf = (component: Component, connects: boolean): object[] =>
+  const podsOf = (component: Component, connects: boolean): NetworkPeer[] =>
     connects ? [{ podSelector: { matchLabels: componentSelectorOf(component, cluster.metadata.name) } }] : [];
   const byDefault = defaultApiPeersOf(cluster);
   const apiPeers =
@@ -47,12 +45,6 @@ function clientPortsOf(cluster: ClusterResource): { port: number; peers: readonl
   ];
 }
 
-function limitedTo(kept: readonly object[] | undefined, from: readonly object[] | undefined): typeof from {
-  if (kept === undefined) return from;
-  const known = new Set(kept.map((peer) => canonical(peer)));
-  return from?.every((peer) => known.has(canonical(peer))) ? from : kept;
-}
-
 /**
  * The listeners admit their `networkPolicyPeers`, or else all sources. The internal port, which replication and metrics
  * share, admits this cluster's brokers, the operator and the scrapers; all but probes and metrics also need the token.
@@ -60,14 +52,14 @@ function limitedTo(kept: readonly object[] | undefined, from: readonly object[] 
 export function networkPolicyOf(
   cluster: ClusterResource,
   operatorNamespace: string,
-  kept: KeptSources = new Map(),
+  kept: KeptSources = () => undefined,
 ): KubernetesObject {
   const { name } = cluster.metadata;
   const { monitoring } = cluster.spec;
   const brokers = { podSelector: { matchLabels: selectorOf(name) } };
   const ports = clientPortsOf(cluster).map(({ port, peers }) => ({
     port,
-    from: limitedTo(kept.get(port), peers && [brokers, ...peers]),
+    from: commonSources(peers && [brokers, ...peers], kept(port)),
   }));
   const open = ports.filter(({ from }) => from === undefined).map(({ port }) => tcp(port));
   const operator = {

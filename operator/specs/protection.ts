@@ -1,6 +1,7 @@
 import { dataOf, type KubernetesObject } from "../ports/kubernetes.ts";
 import { configKeyOf, securitySettingsOf } from "./broker-json.ts";
 import type { ClusterResource } from "./custom-resources.ts";
+import { canonical } from "./hash.ts";
 import { HTTP_ENDPOINT } from "./listener-endpoints.ts";
 
 export const PROTECTIONS = ["tls", "authentication", "authorization"] as const;
@@ -66,16 +67,31 @@ function protectionIn({ listeners, api, authorization }: Settings): Protection {
 /** @param cluster  with `security` written out: see `securedCluster`. */
 export const protectionOf = (cluster: ClusterResource): Protection => protectionIn(securitySettingsOf(cluster));
 
-/** Of brokers that start with this version of the configuration; null if the ConfigMap does not have it. */
-export function protectionAt(configMap: KubernetesObject | null, configHash: string | null): Protection | null {
-  const text = configHash === null ? undefined : dataOf(configMap)[configKeyOf(configHash)];
+function settingsAt<T>(configMap: KubernetesObject | null, hash: string | null, read: (one: Settings) => T): T | null {
+  const text = hash === null ? undefined : dataOf(configMap)[configKeyOf(hash)];
   try {
-    return typeof text === "string" ? protectionIn(JSON.parse(text) as Settings) : null;
+    return typeof text === "string" ? read(JSON.parse(text) as Settings) : null;
   } catch {
     // Edited by hand: a broker cannot start with it either.
     return null;
   }
 }
+
+/** Of brokers that start with this version of the configuration; null if the ConfigMap does not have it. */
+export const protectionAt = (configMap: KubernetesObject | null, configHash: string | null): Protection | null =>
+  settingsAt(configMap, configHash, protectionIn);
+
+function accessRulesIn({ listeners, api, authorization }: Settings): string {
+  const logins = listeners.map(({ port, authentication }) => ({ port, authentication }));
+  return canonical({ logins, mustLogIn: api?.mustLogIn, authorization });
+}
+
+/** A text that changes with the credentials that a port accepts, and with the authorization settings. */
+export const accessRulesOf = (cluster: ClusterResource): string => accessRulesIn(securitySettingsOf(cluster));
+
+/** Like `protectionAt`, for `accessRulesOf`. */
+export const accessRulesAt = (configMap: KubernetesObject | null, configHash: string | null): string | null =>
+  settingsAt(configMap, configHash, accessRulesIn);
 
 /** Whether the protection applies to every client. */
 export const isEnforced = ({ ports, authorization }: Protection, name: ProtectionName): boolean =>

@@ -6,7 +6,7 @@ import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { BALANCER_CLASS_ANNOTATION, BROKER_LABEL, labelsOf, namesOf, ownerOf, selectorOf } from "./naming.ts";
 
-const LISTENER_LABEL = "tidemark.dev/listener";
+export const LISTENER_LABEL = "tidemark.dev/listener";
 
 interface ServiceOptions {
   readonly name: string;

@@ -18,7 +18,7 @@ import { backupOptionsOf } from "./backup-options.ts";
 import { acceptConfig } from "./cluster-config.ts";
 import { foreignBrokersOf, type Images } from "./observation/foreign-brokers.ts";
 import { type Leftovers, leftoversOf } from "./observation/leftovers.ts";
-import { brokerPodOf } from "./observation/pods.ts";
+import { type BrokerPod, brokerPodOf } from "./observation/pods.ts";
 import { wasRolling } from "./plans/cluster-plan.ts";
 import { type DefaultSecurity, defaultSecurityOf, securityIn } from "./security/default-security.ts";
 import { wasReplacing } from "./volumes/replacement-status.ts";
@@ -150,17 +150,22 @@ export class ControlLink {
     if (level !== null && level !== this.#security?.level) return { level, isAssumed: false };
     if (this.#security !== null) return this.#security;
     const name = objectNameOf(cluster);
-    const unsynced = this.#caches.unsyncedIn(name.namespace);
-    const brokers = {
-      pods: this.#caches.of("Pod", name).flatMap((pod) => brokerPodOf(pod) ?? []),
-      configMap: this.#caches.get("ConfigMap", { ...name, name: namesOf(name.name).configMap }),
-    };
+    const pods = this.#podsOf(cluster);
+    const configMap = this.#caches.get("ConfigMap", { ...name, name: namesOf(name.name).configMap });
+    const isRead = pods !== null && !this.#caches.unsyncedIn(name.namespace).includes("ConfigMap");
     return defaultSecurityOf({
       cluster,
-      brokers: unsynced.includes("Pod") || unsynced.includes("ConfigMap") ? null : brokers,
+      brokers: isRead ? { pods, configMap } : null,
       mayHaveData: hasData || !isComplete,
       ofNewClusters: this.#options.security,
     });
+  }
+
+  /** Null while the pods have not been read. */
+  #podsOf(cluster: ClusterResource): readonly BrokerPod[] | null {
+    const name = objectNameOf(cluster);
+    if (this.#caches.unsyncedIn(name.namespace).includes("Pod")) return null;
+    return this.#caches.of("Pod", name).flatMap((pod) => brokerPodOf(pod) ?? []);
   }
 
   #backupOptions(cluster: ClusterResource, configMap: KubernetesObject | null): BackupOptions {
@@ -195,6 +200,7 @@ export class ControlLink {
       tenancy: tenancyOf(cluster),
       countsByNode: cluster.spec.brokersPerNode !== undefined,
       tokens: at.tokens,
+      isTlsOnly: this.#podsOf(cluster)?.every((pod) => pod.lacksCertificate !== true) === true,
       metadataOwner: isDeletedWithCluster(cluster) ? owner : null,
       isPaused: isPaused(cluster),
       size: { partitions: partitionCountOf(cluster), brokers: cluster.spec.replicas },

@@ -21,7 +21,7 @@ import { ApplyMemory } from "./actions/apply-memory.ts";
 import { AccountKeys } from "./security/account-keys.ts";
 import { ensureAdminUser, type VerifiedPassword } from "./security/admin-user.ts";
 import { GroupAclsNotice, superUsersWarningOf } from "./security/group-acls.ts";
-import { assumedSecurityWarning, noAuthenticationWarning } from "./security/level-warnings.ts";
+import { apiSourcesWarning, assumedSecurityWarning, noAuthenticationWarning } from "./security/level-warnings.ts";
 import { ClusterCertificates } from "./certificates/certificates.ts";
 import { ClientCa } from "./certificates/client-ca.ts";
 import { ReconciledConsole } from "./console/reconciled-console.ts";
@@ -206,6 +206,7 @@ export class ReconciledCluster {
     this.#answer(cluster, "CannotGrow", storage.reason === "CannotGrow" ? storage.message : null);
     this.#answer(cluster, "IntervalExceedsWindow", intervalWarningOf(cluster.spec.backup));
     this.#answer(cluster, "SuperUsersMisconfigured", superUsersWarningOf(cluster));
+    this.#answer(cluster, "HttpSourcesLimited", apiSourcesWarning(cluster));
     this.#answer(cluster, "SecurityAssumed", assumedSecurityWarning(cluster, security));
     this.#answer(cluster, "NoAuthentication", hold.conditionState === null ? noAuthenticationWarning(cluster) : null);
     if (!isPaused(cluster) && control !== null) {

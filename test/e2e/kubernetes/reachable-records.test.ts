@@ -13,6 +13,10 @@ import { dataOf, fieldsOf } from "../../../operator/ports/kubernetes.ts";
 import { clusterObject, userObject, World } from "../../../operator/reconcilers/testing/world.ts";
 import { breaches } from "../../../operator/resources/check.ts";
 import { type ClusterSpec, clusterSchema } from "../../../operator/resources/cluster.ts";
+import type { SecurityLevel } from "../../../operator/resources/cluster-security.ts";
+import type { NetworkPeer } from "../../../operator/resources/network-peers.ts";
+import type { Schema } from "../../../operator/resources/schema.ts";
+import { configKeyOf } from "../../../operator/specs/broker-json.ts";
 import { consoleSettingsIn } from "../../../operator/specs/console.ts";
 import { root } from "../../harness/root.ts";
 import { isIngressAllowed } from "./network-policy.ts";
@@ -22,6 +26,8 @@ const [FIRST_SEED = 1, LAST_SEED = FIRST_SEED] = (process.env["SEEDS"] ?? `1-${s
   .map(Number);
 const SPECS_PER_SEED = 10;
 const INTERNAL_PORT = 8081;
+const ANONYMOUS = "User:ANONYMOUS";
+const SERVICE_ACCOUNT = "service account";
 const TEAMS = ["a", "b", "stranger"];
 const ISSUERS = ["https://a.example", "https://b.example"];
 
@@ -31,7 +37,19 @@ function generatedSpec(random: Random): ClusterSpec {
   const oneOf = <T>(...values: T[]): T => values[below(random, values.length)]!;
   const team = (name: string) => ({ namespaceSelector: { matchLabels: { team: name } } });
   const peers = () =>
-    oneOf({}, {}, { networkPolicyPeers: oneOf([], [team("a")], [team("b")], [team("a"), team("b")]) });
+    oneOf(
+      {},
+      {},
+      {
+        networkPolicyPeers: oneOf<NetworkPeer[]>(
+          [],
+          [team("a")],
+          [team("b")],
+          [team("a"), team("b")],
+          [{ namespaceSelector: {} }],
+        ),
+      },
+    );
   const level = () => oneOf({}, {}, { security: "Open" as const }, { security: "Secure" as const });
   const oauth = (issuer = oneOf(...ISSUERS)) => ({ issuer, audience: "shop", jwksUrl: `${issuer}/keys` });
   const authentication = (): NonNullable<Listener["authentication"]> =>
@@ -39,6 +57,7 @@ function generatedSpec(random: Random): ClusterSpec {
       {},
       { oauth: oauth() },
       { oauth: oauth(), mechanisms: ["OAUTHBEARER"] },
+      { serviceAccounts: {} },
       { certificates: {} },
       { certificates: {}, mechanisms: ["SCRAM-SHA-512"] },
       { certificates: { mode: "Requested" } },
@@ -46,20 +65,26 @@ function generatedSpec(random: Random): ClusterSpec {
   const listener = (_: unknown, index: number): Listener => ({
     name: `l${index}`,
     port: 9092 + index,
-    type: oneOf("internal", "internal", "nodeport", "loadbalancer"),
+    ...oneOf<Partial<Listener>>(
+      {},
+      {},
+      { type: "nodeport" },
+      { type: "loadbalancer" },
+      { expose: { type: "cluster-ip" } },
+    ),
     ...oneOf({}, { tls: {}, authentication: authentication() }),
     ...level(),
     ...peers(),
   });
-  const rarely = <T>(value: T) => oneOf({}, {}, {}, value);
+  const rarely = <T>(value: T) => oneOf<Partial<T>>({}, {}, {}, value);
   return {
     replicas: 1,
     storage: { size: "1Gi" },
     ...level(),
-    ...rarely({ authorization: { mode: oneOf("Enforce" as const, "Report" as const) } }),
+    ...rarely({ authorization: oneOf({}, { mode: "Report" as const }, { superUsers: [ANONYMOUS] }) }),
     listeners: Array.from({ length: 1 + below(random, 3) }, listener),
     http: { ...level(), ...oneOf({}, { tls: {} }), ...rarely({ records: false }), ...rarely(peers()) },
-    console: { ...oneOf({}, { anonymous: "ReadOnly" as const }), ...rarely(peers()) },
+    console: { ...oneOf({}, { anonymous: "ReadOnly" as const }), ...rarely({ listener: "l0" }), ...rarely(peers()) },
   };
 }
 
@@ -69,7 +94,7 @@ interface Client {
   readonly hasCertificate: boolean;
 }
 
-const CLIENTS: readonly Client[] = [null, "password", ...ISSUERS].flatMap((login) =>
+const CLIENTS: readonly Client[] = [null, "password", SERVICE_ACCOUNT, ...ISSUERS].flatMap((login) =>
   [false, true].map((hasCertificate) => ({ login, hasCertificate })),
 );
 
@@ -77,7 +102,10 @@ const CLIENTS: readonly Client[] = [null, "password", ...ISSUERS].flatMap((login
 function identityAt(all: readonly ListenerLogins[], { login, hasCertificate }: Client): string | null {
   const open = listenersOpenTo(all, hasCertificate ? { subject: "CN=app", isTrustedBy: () => true } : null);
   if (login === "password") return passwordMechanismsOf(open).length > 0 ? login : null;
-  if (login !== null) return open.some(({ issuers }) => issuers.some(({ issuer }) => issuer === login)) ? login : null;
+  if (login !== null)
+    return open.some(({ issuers }) => issuers.some(({ issuer }) => (issuer ?? SERVICE_ACCOUNT) === login))
+      ? login
+      : null;
   return hasCertificate && open.some((one) => one.certificates && one.mechanisms.length === 0) ? "certificate" : null;
 }
 
@@ -104,7 +132,8 @@ interface Port {
 }
 
 function brokerOptionsIn({ kubernetes }: World): PodOptions {
-  const [json = ""] = Object.values(dataOf(kubernetes.see("ConfigMap", "shop-config")));
+  const hash = kubernetes.see("Pod", "shop-broker-0")?.metadata.annotations?.["tidemark.dev/config-hash"] ?? "";
+  const json = dataOf(kubernetes.see("ConfigMap", "shop-config"))[configKeyOf(hash)] ?? "";
   const env = { POD_NAME: "shop-broker-0", POD_NAMESPACE: "apps", POD_IP: "10.0.0.1", NODE_IP: "10.1.0.1" };
   return podOptions(json, env, "broker.json");
 }
@@ -113,7 +142,7 @@ const portsOfPod = (spec: Partial<V1PodSpec> | undefined): number[] =>
   (spec?.containers ?? []).flatMap(({ ports = [] }) => ports.map(({ containerPort }) => containerPort));
 
 /** Every port of the Cluster's pods but the internal one, which requires the token. */
-function portsIn(world: World): Port[] {
+function portsIn(world: World, { hasConsole = true } = {}): Port[] {
   const broker = world.kubernetes.see("Pod", "shop-broker-0")!;
   const labels = broker.metadata.labels ?? {};
   const options = brokerOptionsIn(world);
@@ -127,7 +156,7 @@ function portsIn(world: World): Port[] {
   );
   ports.push({ name: "http", port: options.api!.port, labels, identityOf: (one) => identityAtApi(options, one) });
   const declared = [portsOfPod(fieldsOf<V1Pod>(broker).spec as V1PodSpec)];
-  for (const deployment of world.kubernetes.all("Deployment")) {
+  for (const deployment of hasConsole ? world.kubernetes.all("Deployment") : []) {
     const { template } = fieldsOf<V1Deployment>(deployment).spec!;
     const { port, bootstrap } = consoleSettingsIn(deployment)!;
     // The console passes its user's credentials on to one listener, and has no client certificate.
@@ -153,7 +182,8 @@ function bypassesIn(world: World, spec: ClusterSpec): string[] {
   const isExplicit = ({ name }: Port): boolean =>
     name !== "listener" &&
     (spec[name]?.networkPolicyPeers !== undefined || (name === "http" && spec.http?.records === false));
-  const isEnforced = brokerOptionsIn(world).authorization?.mode === "Enforce";
+  const { authorization } = brokerOptionsIn(world);
+  const isEnforced = authorization?.mode === "Enforce" && !authorization.superUsers.includes(ANONYMOUS);
   return TEAMS.flatMap((team) => {
     const reached = ports.filter((port) => !isExplicit(port) && reaches(world, team, port));
     const listeners = reached.filter(({ name }) => name === "listener");
@@ -171,44 +201,80 @@ function bypassesIn(world: World, spec: ClusterSpec): string[] {
   });
 }
 
-/** The ports that admit anonymous clients, although the spec does not say so. */
+/** The ports that admit anonymous clients without the spec saying so. A default of Open excuses only internal ones. */
 function silentlyOpenIn(world: World, spec: ClusterSpec): number[] {
-  const saysOpen = ({ security = spec.security, authentication }: Listener): boolean =>
-    security === "Open" || authentication?.certificates?.mode === "Requested";
+  const isMeantOpen = ({ security = spec.security, authentication, type, expose }: Listener): boolean => {
+    const isInternal = type === undefined && expose === undefined;
+    const level = security ?? (isInternal ? world.settings.security : "Secure");
+    return level === "Open" || authentication?.certificates?.mode === "Requested";
+  };
   const open = portsIn(world).filter((port) => port.identityOf({ login: null, hasCertificate: false }) !== null);
-  const listeners = spec.listeners ?? [];
   const isMeant = ({ name, port }: Port): boolean =>
-    listeners.some((one) => saysOpen(one) && (name !== "listener" || one.port === port));
+    (spec.listeners ?? []).some((one) => isMeantOpen(one) && (name !== "listener" || one.port === port));
   return open.filter((port) => !isMeant(port)).map(({ port }) => port);
 }
 
-async function started(spec: ClusterSpec): Promise<World> {
+/** A peer that every listener admits must not lose another port, and no peer may reach the internal one. */
+function wrongSourcesIn(world: World, spec: ClusterSpec): string[] {
+  const ports = portsIn(world);
+  return TEAMS.filter((team) => {
+    const lost = ports.filter((port) => !reaches(world, team, port)).map(({ name }) => name);
+    const isMeant = lost.includes("listener") || lost.every((name) => spec[name as "http"]?.networkPolicyPeers);
+    return !isMeant || reaches(world, team, { port: INTERNAL_PORT, labels: ports[0]!.labels });
+  });
+}
+
+/** Who reaches which port of the broker, and as whom. */
+const accessIn = (world: World): string[] =>
+  portsIn(world, { hasConsole: false }).flatMap((port) =>
+    TEAMS.filter((team) => reaches(world, team, port)).flatMap((team) =>
+      CLIENTS.filter((client) => port.identityOf(client) !== null).map((client) =>
+        JSON.stringify([team, port.port, client]),
+      ),
+    ),
+  );
+
+async function started(spec: ClusterSpec, level: SecurityLevel = "Secure"): Promise<World> {
   const world = new World();
-  world.settings.security = "Secure";
+  world.settings.security = level;
   await world.start(spec);
   return world;
+}
+
+const isValid = (spec: ClusterSpec): boolean => breaches(clusterSchema as Schema, clusterObject(spec)).length === 0;
+
+function validSpec(random: Random): ClusterSpec {
+  const spec = generatedSpec(random);
+  return isValid(spec) ? spec : validSpec(random);
 }
 
 const seeds = Array.from({ length: LAST_SEED - FIRST_SEED + 1 }, (_, index) => FIRST_SEED + index);
 
 test.each(seeds)("no port yields records with fewer credentials than the listeners require: seed %i", async (seed) => {
   const random = seededRandom(seed);
-  let checked = 0;
-  while (checked < SPECS_PER_SEED) {
-    const spec = generatedSpec(random);
-    if (breaches(clusterSchema, clusterObject(spec)).length > 0) continue;
-    const world = await started(spec);
-    const faults: unknown[] = [...bypassesIn(world, spec), ...silentlyOpenIn(world, spec)];
-    const { labels } = portsIn(world)[0]!;
-    if (TEAMS.some((team) => reaches(world, team, { port: INTERNAL_PORT, labels }))) faults.push("the internal port");
-    // A peer that every listener admits must not lose a port.
-    for (const team of TEAMS) {
-      const lost = portsIn(world).filter((port) => !reaches(world, team, port));
-      const isMeant = ({ name }: Port): boolean => name === "listener" || spec[name]?.networkPolicyPeers !== undefined;
-      if (!lost.some(({ name }) => name === "listener") && !lost.every(isMeant)) faults.push(`${team} lost a port`);
-    }
+  for (let count = 0; count < SPECS_PER_SEED; count++) {
+    const spec = validSpec(random);
+    const world = await started(spec, count % 3 === 0 ? "Open" : "Secure");
+    const isHeld = world.condition("Ready")?.reason === "AuthenticationRequired";
+    const faults = isHeld
+      ? [...world.kubernetes.all("Pod"), ...world.kubernetes.all("Service")]
+      : [...bypassesIn(world, spec), ...silentlyOpenIn(world, spec), ...wrongSourcesIn(world, spec)];
     expect({ spec, faults }).toEqual({ spec, faults: [] });
-    checked++;
+  }
+});
+
+test.each(seeds)("a roll gives no access that neither the old nor the new spec gives: seed %i", async (seed) => {
+  const random = seededRandom(seed);
+  for (let count = 0; count < SPECS_PER_SEED / 2; count++) {
+    // An explicit Open permits the removal of protections.
+    const specs = [validSpec(random), { ...validSpec(random), security: "Open" as const }] as const;
+    if (!isValid(specs[1])) continue;
+    const [world, finished] = [await started(specs[0]), await started(specs[1])];
+    const allowed = new Set([...accessIn(world), ...accessIn(finished)]);
+    world.kubernetes.failures.set("delete Pod", { kind: "refused", status: 403, message: "forbidden" });
+    world.replaceSpec(specs[1]);
+    await world.pass();
+    expect({ specs, gained: accessIn(world).filter((one) => !allowed.has(one)) }).toEqual({ specs, gained: [] });
   }
 });
 

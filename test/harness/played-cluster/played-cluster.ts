@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { httpNetwork } from "#adapters/http-network.ts";
+import { ask } from "#adapters/http-question.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
-import { credentialsOf } from "#adapters/tls/credentials.ts";
+import { type Credentials, credentialsOf } from "#adapters/tls/credentials.ts";
 import { ProcessTls } from "#adapters/tls/process-tls.ts";
 import { tokensOf } from "#adapters/token-match.ts";
 import { every, type Timer } from "#base/clock.ts";
@@ -22,6 +23,7 @@ import { SharedImage } from "./shared-image.ts";
 import { call, type Venue } from "./venue.ts";
 
 const STEP_MS = 10;
+const STATUS_BYTES_MAX = 2 ** 29;
 const STARTED_AT_ONCE = 10;
 
 export interface ClusterShape extends ClusterName {
@@ -46,6 +48,7 @@ export class PlayedCluster {
   readonly #plane: Venue;
   readonly #path: string;
   readonly #token: string;
+  readonly #credentials: Credentials;
   readonly #steps: Timer;
 
   private constructor(plane: Venue, shape: ClusterShape, secrets: Record<"token" | "tls", KubernetesObject>) {
@@ -54,6 +57,7 @@ export class PlayedCluster {
     this.#path = `/clusters/${shape.namespace}/${shape.name}`;
     this.#token = secretText(secrets.token, "current") ?? "";
     const current = credentialsOf(certificateInSecret(secrets.tls)!, Date.now());
+    this.#credentials = current;
     const { tls, startTls } = new ProcessTls({ current }, { logger: silent, allowsPlaintext: () => false });
     const tokens = tokensOf(() => [this.#token]);
     const stage: Stage = {
@@ -135,10 +139,13 @@ export class PlayedCluster {
     if (this.#demotions.size > 0) throw new Error(`brokers were demoted: ${[...this.#demotions].join(", ")}`);
     if (this.wronglyLost.size > 0)
       throw new Error(`living brokers were declared lost: ${[...this.wronglyLost].join()}`);
-    const operator = await this.#plane.active();
+    const { address } = await this.#plane.active();
+    const question = { method: "GET", path: `${this.#path}/v1/status`, body: null, timeoutMs: 60_000 } as const;
+    const options = { credentials: this.#credentials, bytesMax: STATUS_BYTES_MAX };
     await until("brokers have the controller's rows", async () => {
-      const page = await operator.get(`${this.#path}/v1/status`, { authorization: `Bearer ${this.#token}` });
-      const { partitions } = (await page.json()) as { partitions: PartitionRow[] };
+      const page = await ask(address, { ...question, token: this.#token }, options);
+      if ("errorCode" in page || page.status !== 200) throw new Error(`no status: ${JSON.stringify(page)}`);
+      const { partitions } = JSON.parse(page.text) as { partitions: PartitionRow[] };
       const other = partitions.find((row) => {
         const told = this.image.partition(row.topicId, row.partition);
         // Leaders go back to their preferred brokers meanwhile.

@@ -15,7 +15,7 @@ export interface Venue {
   readonly host: string;
   /** Where the operators' Service sends the next connection. */
   service(): Address;
-  active(): Promise<{ get(page: string, headers: Record<string, string>): Promise<Response> }>;
+  active(): Promise<{ readonly address: Address }>;
 }
 
 /** @throws Error with the API server's words, unless it did as it was asked. */

@@ -9,7 +9,8 @@ import type { SpecContext } from "../../../specs/context.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { disruptionBudgetOf, retirementBudgetOf } from "../../../specs/disruption-budget.ts";
 import { BROKER_LABEL, CLUSTER_LABEL, namesOf } from "../../../specs/naming.ts";
-import { type KeptSources, networkPolicyOf, podMonitorOf, serviceAccountOf } from "../../../specs/policies.ts";
+import type { KeptSources } from "../../../specs/policy-sources.ts";
+import { networkPolicyOf, podMonitorOf, serviceAccountOf } from "../../../specs/policies.ts";
 import { bootstrapServiceOf, headlessServiceOf, httpServiceOf, isExternal } from "../../../specs/services.ts";
 import type { MoveRequest } from "../../reassignment-requests.ts";
 import {

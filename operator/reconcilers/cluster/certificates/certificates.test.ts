@@ -53,10 +53,10 @@ test("brokers accept plaintext until the last of them has restarted with a certi
   world.kubernetes.failures.set("delete Pod", REFUSED);
   world.edit({}, { "tidemark.dev/restarted-at": "now" });
   await world.pass(20_000);
-  expect([isMounted(world), isTlsOnly(world)]).toEqual([true, false]);
+  expect([isMounted(world), isTlsOnly(world), world.control.options.isTlsOnly]).toEqual([true, false, false]);
   world.kubernetes.failures.clear();
   await world.pass(90_000);
-  expect(isTlsOnly(world)).toBe(true);
+  expect([isTlsOnly(world), world.control.options.isTlsOnly]).toEqual([true, true]);
 });
 
 test("brokers of an earlier operator get a certificate with their next restart, and none for that alone", async () => {

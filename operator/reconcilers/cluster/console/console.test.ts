@@ -55,6 +55,19 @@ describe("spec.console", () => {
     expect([reasonOf(world), reasonOf(world, "Reconciled")]).toEqual([undefined, "InForce"]);
   });
 
+  test("admits more sources only after the anonymous pod has been replaced", async () => {
+    const listeners = [
+      { port: 9092, security: "Open" as const, networkPolicyPeers: [] },
+      { name: "secure", port: 9093 },
+    ];
+    const world = await started({ security: "Secure", listeners, console: { anonymous: "ReadOnly" } });
+    world.edit({ console: {} });
+    await world.pass(POLL_MS);
+    expect(see(world, "NetworkPolicy")).not.toHaveProperty("spec.ingress");
+    await report(world);
+    expect(see(world, "NetworkPolicy")).toHaveProperty("spec.ingress", [{ ports: [{ port: 8443, protocol: "TCP" }] }]);
+  });
+
   test("adds a console without changing the brokers' objects, and then writes nothing more", async () => {
     const world = await started({ security: "Secure" });
     world.kubernetes.writes.length = 0;

@@ -16,7 +16,9 @@ import {
 } from "../../../specs/console.ts";
 import { consoleEndpointOf, type DesiredConsole, desiredConsoleOf } from "../../../specs/console-settings.ts";
 import { type ClusterResource, isPaused } from "../../../specs/custom-resources.ts";
+import { canonical } from "../../../specs/hash.ts";
 import { namesOf } from "../../../specs/naming.ts";
+import { type Sources, sourcesIn } from "../../../specs/policy-sources.ts";
 import type { Caches } from "../../caches.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 import type { ReconcilerPorts } from "../../ports.ts";
@@ -127,7 +129,7 @@ export class ReconciledConsole {
     const hasSampler = desired.settings.login?.hasSampler === true;
     const password = hasSampler ? ((secret && passwordIn(secret)) ?? this.#ports.random.id()) : null;
     const desiredSecret = consoleSecretOf(desired, service, { certificate: chosen?.files ?? null, password });
-    const policy = consolePolicyOf(desired, service);
+    const policy = consolePolicyOf(desired, service, keptSourcesOf(desired, found));
     const failure = await this.#writer.run(
       [
         serviceAction,
@@ -221,4 +223,12 @@ const allowsMore = ({ login, isReadOnly }: ConsoleSettings, { anonymous, readOnl
 function runningIn(found: ComponentObjects["found"]): ConsoleStatus["running"] {
   const deployment = found.get("Deployment");
   return deployment === undefined ? null : consoleSettingsIn(deployment);
+}
+
+/** A pod with earlier settings, such as `anonymous`, must not get the sources of its successor. */
+function keptSourcesOf({ settings }: DesiredConsole, found: ComponentObjects["found"]): Sources {
+  const [policy, deployment, running] = [found.get("NetworkPolicy"), found.get("Deployment"), runningIn(found)];
+  if (policy === undefined || deployment === undefined || running === null) return undefined;
+  const isReplaced = canonical(running) === canonical(settings) && availabilityOf(deployment).status === "True";
+  return isReplaced ? undefined : sourcesIn(policy, running.port);
 }

@@ -66,6 +66,7 @@ import {
   withCertificateOf,
 } from "./stateful-set-plan.ts";
 import { isTemplateOld, planStorage, type StoragePlan } from "./storage-plan.ts";
+import { withoutEarlyServices } from "../security/exposure-hold.ts";
 import { keptSourcesOf } from "../security/kept-sources.ts";
 import { areServedListenersWeaker, canRevertRoll } from "../security/weaker-template.ts";
 import { storageConditionOf } from "../status/storage-condition.ts";
@@ -201,7 +202,7 @@ function actionsOf(
   const isTlsOnly = context.hasCertificate && !observed.pods.some((pod) => pod.lacksCertificate);
   const actions: Action[] = [
     ...objectActions(context, budget, keptSourcesOf(served, observed)),
-    ...outsideServiceActions(outside, observed.services),
+    ...outsideServiceActions(withoutEarlyServices(outside, observed), observed.services),
     ...routeActions(observed, facts.routes, { served, brokers }),
     apply(configMapOf(context, { ownedKeys: dynamic.ownedKeys, kept: keptVersions(observed), isTlsOnly })),
     ...certificateActions(observed),

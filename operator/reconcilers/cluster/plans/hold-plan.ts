@@ -85,7 +85,7 @@ export function planHold(input: HoldInput): HoldPlan {
     securityRemoved(violated?.removed ?? [], lostLimits.length > 0, lostSources) ??
     unknownFieldOf(applied) ??
     invalidAuthentication(applied) ??
-    openExposure(input, running) ??
+    openExposure(input) ??
     invalidPodSettings(applied) ??
     otherRestoreHold(input) ??
     objectStoreHold(input);
@@ -148,8 +148,8 @@ function invalidAuthentication({ spec }: ClusterResource): ConditionState | null
   return problem === undefined ? null : condition("False", "InvalidAuthentication", `${problem}. ${KEPT}`);
 }
 
-function openExposure(input: ExposureInput, running: RunningProtection): ConditionState | null {
-  const problem = exposureProblem(input, running);
+function openExposure(input: ExposureInput): ConditionState | null {
+  const problem = exposureProblem(input);
   return problem === null ? null : condition("False", "AuthenticationRequired", `${problem}. ${KEPT}`);
 }
 

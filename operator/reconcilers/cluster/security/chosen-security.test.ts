@@ -80,6 +80,17 @@ test.each(["Secret", "annotation"])(
   },
 );
 
+test("pods that enforce ACLs do not show Open, even if one listener is open", async () => {
+  const world = new World();
+  world.settings.security = "Secure";
+  const secure = { name: "secure", port: 9093 };
+  await world.start({ listeners: [{ port: 9092, security: "Open" }, secure] });
+  await world.reconcilers.stop();
+  world.edit({ listeners: [{ port: 9092 }, secure] });
+  await restartWithout(world, ["Secret", "status"], "Secure");
+  expect(chosenIn(world)).toBe("Secure");
+});
+
 test("restored metadata alone makes a Cluster Secure", async () => {
   const world = new World();
   const metadata = { name: "shop-0", namespace: "apps", labels: { "tidemark.dev/cluster": "shop" } };

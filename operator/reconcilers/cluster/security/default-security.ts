@@ -39,7 +39,10 @@ export function defaultSecurityOf(evidence: SecurityEvidence): DefaultSecurity |
   return brokers === null ? null : { level: "Secure", isAssumed: true };
 }
 
-/** Open if a broker admits a client that Secure would disconnect; null if no pod has a known configuration. */
+/**
+ * Open if a broker admits a client that Secure would disconnect, and no broker has a protection that Open would remove.
+ * Null if no pod has a known configuration.
+ */
 function levelOfPods({ cluster, brokers }: SecurityEvidence): SecurityLevel | null {
   if (brokers?.configMap == null) return null;
   const { pods, configMap } = brokers;
@@ -48,6 +51,11 @@ function levelOfPods({ cluster, brokers }: SecurityEvidence): SecurityLevel | nu
   const hashes = new Set(pods.flatMap(({ configHash, isTerminating }) => (isTerminating ? [] : (configHash ?? []))));
   const running = [...hashes].flatMap((hash) => protectionAt(configMap, hash) ?? []);
   if (running.length === 0) return null;
-  const before = protectionOf(securedCluster(cluster, "Secure"));
-  return running.some((after) => lostProtections({ before, after }).length > 0) ? "Open" : "Secure";
+  const [secure, open] = [
+    protectionOf(securedCluster(cluster, "Secure")),
+    protectionOf(securedCluster(cluster, "Open")),
+  ];
+  const needsOpen = running.some((after) => lostProtections({ before: secure, after }).length > 0);
+  const needsSecure = running.some((before) => lostProtections({ before, after: open }).length > 0);
+  return needsOpen && !needsSecure ? "Open" : "Secure";
 }

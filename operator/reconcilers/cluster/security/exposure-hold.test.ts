@@ -7,6 +7,7 @@ type Listener = NonNullable<ClusterSpec["listeners"]>[number];
 const INTERNAL = { name: "internal", port: 9092 };
 const CLOUD = { name: "cloud", port: 9094, type: "loadbalancer" } as const;
 const HELD = { status: "False", reason: "AuthenticationRequired" };
+const FORBIDDEN = { kind: "refused", status: 403, message: "forbidden" } as const;
 
 const outside = (world: World): string[] =>
   world.kubernetes.all("Service").flatMap(({ metadata }) => metadata.labels?.["tidemark.dev/listener"] ?? []);
@@ -64,11 +65,30 @@ test("a listener is exposed only after every broker requires authentication on i
   world.edit({ listeners: [{ ...secure, type: "loadbalancer" }] });
   await world.pass();
   expect([world.condition("Progressing"), outside(world)]).toMatchObject([HELD, []]);
+  world.kubernetes.failures.set("delete Pod", FORBIDDEN);
   world.edit({ listeners: [secure] });
-  await world.pass(30_000);
+  await world.pass();
   world.edit({ listeners: [{ ...secure, type: "loadbalancer" }] });
   await world.pass();
-  expect(outside(world)).toContain("internal");
+  expect(outside(world)).toEqual([]);
+  world.kubernetes.failures.clear();
+  await world.pass(90_000);
+  expect([outside(world)[0], world.condition("Reconciled")?.status]).toEqual(["internal", "True"]);
+});
+
+test("a secure external listener with another name may take the port of an open one", async () => {
+  const world = await alreadyExposed();
+  world.edit({ listeners: [INTERNAL, { ...CLOUD, name: "secure", security: "Secure" }] });
+  await world.pass(30_000);
+  expect([...new Set(outside(world))]).toEqual(["secure"]);
+});
+
+test("a Warning names a listener whose sources cannot reach the HTTP API", async () => {
+  const world = new World();
+  const mtls = { name: "mtls", port: 9093, authentication: { certificates: {} }, networkPolicyPeers: [] };
+  await world.start({ security: "Secure", listeners: [INTERNAL, mtls], http: {} });
+  const warnings = world.kubernetes.events.filter(({ reason }) => reason === "HttpSourcesLimited");
+  expect(warnings).toMatchObject([{ type: "Warning", message: expect.stringContaining("listener internal") }]);
 });
 
 test("the HTTP API admits more sources only after the roll that makes it require authentication", async () => {
@@ -78,7 +98,7 @@ test("the HTTP API admits more sources only after the roll that makes it require
   const openPorts = (): unknown => world.kubernetes.see("NetworkPolicy", "shop-broker")?.["spec"];
   const ports = (...numbers: number[]) => ({ ports: numbers.map((port) => ({ port, protocol: "TCP" })) });
   await world.start({ security: "Secure", listeners: [old, secure], http: { security: "Open" } });
-  world.kubernetes.failures.set("delete Pod", { kind: "refused", status: 403, message: "forbidden" });
+  world.kubernetes.failures.set("delete Pod", FORBIDDEN);
   world.edit({ listeners: [secure], http: {} });
   await world.pass();
   expect(openPorts()).toHaveProperty("ingress.0", ports(9093));

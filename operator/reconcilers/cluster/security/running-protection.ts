@@ -1,5 +1,5 @@
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
-import { type PortProtection, type Protection, protectionAt } from "../../../specs/protection.ts";
+import { type Protection, protectionAt } from "../../../specs/protection.ts";
 import type { BrokerPod } from "../observation/pods.ts";
 import { configHashOf, templateOf } from "../plans/stateful-set-plan.ts";
 
@@ -26,12 +26,4 @@ export function runningProtectionOf({ pods, statefulSet, configMap }: RunningBro
     })),
     template: protectionAt(configMap, configHashOf(templateOf(statefulSet))),
   };
-}
-
-/** The ports on which a broker still admits anonymous clients, although `desired` requires authentication there. */
-export function unsecuredPortsOf({ groups }: RunningProtection, desired: Protection): PortProtection[] {
-  const open = groups.flatMap(({ protection }) => protection?.ports ?? []).filter((one) => !one.authentication);
-  return desired.ports.filter(
-    ({ name, port, authentication }) => authentication && open.some((one) => one.name === name || one.port === port),
-  );
 }

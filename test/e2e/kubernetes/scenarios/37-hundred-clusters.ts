@@ -44,7 +44,7 @@ async function venueOf({ kube, operatorNamespace: namespace }: Context): Promise
     service: () => ({ host: spec?.clusterIP ?? "", port: OPERATOR_PORT }),
     async active() {
       const { status } = await kube.activeOperator(namespace);
-      return { get: (page, headers) => fetch(`http://${status?.podIP}:${OPERATOR_PORT}${page}`, { headers }) };
+      return { address: { host: status?.podIP ?? "", port: OPERATOR_PORT } };
     },
   };
 }
