@@ -127,7 +127,10 @@ export const grantSchema = closed(
     topics: names("Names of topics. {namespace} is replaced by the User's namespace."),
     groups: names("Names of consumer groups; may contain {namespace}."),
     transactionalIds: names("Transactional ids; may contain {namespace}."),
-    allow: operations("Operations that Users may be granted on these resources. If omitted, all."),
+    allow: operations(
+      "Operations that Users may be granted on these resources. If omitted, Read, Write and Describe on topics, and " +
+        "all operations on groups and transactional ids.",
+    ),
   },
   {
     description: "Resources on which Users may have ACLs.",

@@ -43,8 +43,8 @@ function readyOf(observed: UserObserved, plan: UserPlan, { problem }: UserOutcom
     const named = `${texts.slice(0, NAMED_MAX).join(", ")}${more}`;
     const message =
       `The Cluster does not allow namespace ${user.metadata.namespace} these ACLs: ${named}. Allow them in the ` +
-      "Cluster's spec.allowedNamespaces.access, or create the topic with a Topic in this namespace. All other ACLs " +
-      "are applied.";
+      "Cluster's spec.allowedNamespaces.access, where an entry without allow grants only Read, Write and Describe on " +
+      "topics, or create the topic with a Topic in this namespace. All other ACLs are applied.";
     return condition("False", "AccessNotAllowed", message);
   }
   const name = kafkaNameOf(user);

@@ -1,4 +1,4 @@
-import { type AclRow, aclKey, EVERY_HOST, impliedBy, type ResourceType } from "#contract/acls.ts";
+import { type AclRow, aclKey, EVERY_HOST, impliedBy, type Operation, type ResourceType } from "#contract/acls.ts";
 import { isIdAcl, patternCovers } from "#contract/default-ids.ts";
 import type { NamespaceGrant } from "../../resources/permissions.ts";
 import { kafkaEnumName, patternOf } from "../../resources/user-acls.ts";
@@ -27,10 +27,13 @@ export interface GrantedPermissions {
 const PLACEHOLDER = "{namespace}";
 /** What follows the placeholder can continue the name of a namespace: team-* covers team-b-*. */
 const AMBIGUOUS = /\{namespace\}[-a-z0-9*]/;
+/** What an entry without `allow` grants on topics. On groups and transactional ids it grants every operation. */
+const DEFAULT_TOPIC_OPERATIONS: readonly Operation[] = ["READ", "WRITE", "DESCRIBE"];
 
 /**
  * What a User may have of the rights that it asks for. In its Cluster's own namespace that is everything. A User of
  * another namespace may have topics of its own, and what `spec.allowedNamespaces.access` of the Cluster names.
+ * Its Deny ACLs are always kept: without one, its Allow ACLs and those of `User:*` would give more than it asked for.
  */
 export function grantedPermissions(asked: RequestedPermissions): GrantedPermissions {
   const { acls, cluster, namespace, isOwnTopic } = asked;
@@ -38,21 +41,18 @@ export function grantedPermissions(asked: RequestedPermissions): GrantedPermissi
   const grants = grantsOf(cluster, namespace);
   const hasPartitionLimit = limitsOf(cluster, namespace).maxPartitions !== undefined;
   const ofOthers = namesOfLongerNamespaces(asked);
-  const [granted, refused, excluded] = [[], [], new Map()] as [AclRow[], AclRow[], Map<string, AclRow>];
-  for (const acl of acls) {
+  const [granted, excluded] = [new Map<string, AclRow>(), new Map<string, AclRow>()];
+  const tryGrant = (acl: AclRow, entries: readonly NamespaceGrant[]): boolean => {
     const isOfOwnTopic = acl.resourceType === "TOPIC" && acl.patternType === "LITERAL" && isOwnTopic(acl.resourceName);
     const isOwn = isOfOwnTopic && !(hasPartitionLimit && allowsNewPartitions(acl));
-    const covering = grants
+    const covering = entries
       .filter((grant) => isOperationIn(grant, acl))
       .flatMap((grant) => namesOf(grant, acl.resourceType))
       .filter((name) => patternCovers(expand(name, namespace), acl));
-    const isCertain = isOwn || acl.permission === "DENY" || covering.some((name) => !AMBIGUOUS.test(name));
+    const isCertain = isOwn || covering.some((name) => !AMBIGUOUS.test(name));
     const foreign = isCertain ? [] : ofOthers.filter(({ resourceType }) => resourceType === acl.resourceType);
-    if ((!isOwn && covering.length === 0) || foreign.some((other) => patternCovers(other, acl))) {
-      refused.push(acl);
-      continue;
-    }
-    granted.push(withOrigin(acl));
+    if ((!isOwn && covering.length === 0) || foreign.some((other) => patternCovers(other, acl))) return false;
+    granted.set(aclKey(acl), withOrigin(acl));
     for (const other of foreign.filter((one) => patternCovers(acl, one))) {
       const deny: AclRow = {
         ...other,
@@ -63,9 +63,24 @@ export function grantedPermissions(asked: RequestedPermissions): GrantedPermissi
       };
       excluded.set(aclKey(deny), deny);
     }
+    return true;
+  };
+  const refused: AclRow[] = [];
+  const withoutAllow = grants.filter(({ allow }) => allow === undefined);
+  for (const acl of acls) {
+    if (acl.permission === "DENY") granted.set(aclKey(acl), acl);
+    else if (!tryGrant(acl, grants)) refused.push(acl);
   }
-  return { granted, refused, excluded: [...excluded.values()] };
+  // The clients of a User that requests All can still produce and consume.
+  for (const acl of refused.filter(({ resourceType, operation }) => resourceType === "TOPIC" && operation === "ALL")) {
+    if (!withoutAllow.some((grant) => covers(grant, { acl, namespace }))) continue;
+    for (const operation of DEFAULT_TOPIC_OPERATIONS) tryGrant({ ...acl, operation }, withoutAllow);
+  }
+  return { granted: [...granted.values()], refused, excluded: [...excluded.values()] };
 }
+
+const covers = (grant: NamespaceGrant, { acl, namespace }: { acl: AclRow; namespace: string }): boolean =>
+  namesOf(grant, acl.resourceType).some((name) => patternCovers(expand(name, namespace), acl));
 
 /** Through the Kafka API, where the operator cannot enforce a limit. */
 const allowsNewPartitions = ({ permission, operation }: AclRow): boolean =>
@@ -107,8 +122,9 @@ function namesOf({ topics = [], groups = [], transactionalIds = [] }: NamespaceG
   return type === "TRANSACTIONAL_ID" ? transactionalIds : [];
 }
 
-function isOperationIn({ allow }: NamespaceGrant, { operation }: AclRow): boolean {
-  if (allow === undefined || allow.includes("All")) return true;
+function isOperationIn({ allow }: NamespaceGrant, { operation, resourceType }: AclRow): boolean {
+  if (allow === undefined) return resourceType !== "TOPIC" || DEFAULT_TOPIC_OPERATIONS.includes(operation);
+  if (allow.includes("All")) return true;
   const enough: readonly string[] = impliedBy[operation] ?? [operation];
   return allow.some((one) => enough.includes(kafkaEnumName(one)));
 }

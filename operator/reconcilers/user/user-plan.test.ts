@@ -160,6 +160,48 @@ describe("a User of another namespace", () => {
     expect(rightsBy("{namespace}-*", "team-*").granted).toEqual(shared);
   });
 
+  test("gets only Read, Write and Describe on the topics of an entry without allow", () => {
+    const others = ["Create", "Delete", "Alter", "DescribeConfigs", "AlterConfigs"] as const;
+    const user = foreign({
+      access: [
+        { topics: ["t"], roles: ["Producer", "Consumer"], allow: ["Describe", ...others] },
+        { groups: ["g"], transactionalIds: ["x"], allow: ["All"] },
+      ],
+    });
+    const entry = { topics: ["t"], groups: ["g"], transactionalIds: ["x"] };
+    expect(rightsOf(planUser(observe(user, allowing([entry])))).granted).toEqual([
+      "Allow WRITE on topic t",
+      "Allow READ on topic t",
+      "Allow DESCRIBE on topic t",
+      "Allow ALL on group g",
+      "Allow ALL on transactional id x",
+    ]);
+    expect(planUser(observe(user, allowing([{ ...entry, allow: ["All"] }]))).refused).toEqual([]);
+  });
+
+  test("that requests All under an entry without allow can still produce and consume", () => {
+    const user = foreign({ access: [{ topics: ["t", "other"], allow: ["Read", "All"] }] });
+    expect(rightsOf(planUser(observe(user, allowing([{ topics: ["t"] }]))))).toMatchObject({
+      granted: ["Allow READ on topic t", "Allow WRITE on topic t", "Allow DESCRIBE on topic t"],
+      refused: ["Allow ALL on topic t", "Allow READ on topic other", "Allow ALL on topic other"],
+    });
+  });
+
+  test("keeps a Deny whose names or operations the Cluster does not grant", () => {
+    const user = foreign({
+      access: [{ topics: ["pay*"], roles: ["Consumer"] }],
+      acls: [
+        { type: "Deny", resource: { type: "Topic", name: "payroll" }, operations: ["All"] },
+        { type: "Deny", resource: { type: "Topic", name: "*" }, operations: ["Read"], host: "10.0.0.1" },
+      ],
+    });
+    expect(rightsOf(planUser(observe(user, allowing([{ topics: ["pay*"], allow: ["Read"] }]))))).toEqual({
+      blocker: null,
+      granted: ["Allow READ on topic pay*", "Deny ALL on topic payroll", "Deny READ on topic * from 10.0.0.1"],
+      refused: [],
+    });
+  });
+
   test("gets every name only where every name is granted", () => {
     const user = foreign({ access: [{ topics: ["*"], roles: ["Producer"] }] });
     const refusedBy = (name: string): number => planUser(observe(user, allowing([{ topics: [name] }]))).refused.length;
