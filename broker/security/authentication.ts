@@ -1,13 +1,13 @@
 import type { Random } from "#base/random.ts";
 import type { Security } from "#contract/security.ts";
 import type { ClientNaming } from "#contract/token-naming.ts";
-import { principalOf, type SaslMechanism, type ScramMechanism, type Verifier } from "#contract/users.ts";
+import { principalOf, type SaslMechanism, type ScramMechanism, SYSTEM_PREFIX, type Verifier } from "#contract/users.ts";
 import { ANONYMOUS } from "./access-control.ts";
-import { type CertificateRules, type NameOf, namesBy } from "./certificate-names.ts";
+import { type CertificateRules, isSubjectName, type NameOf, namesBy } from "./certificate-names.ts";
 import { type Credentials, isCurrent, verifierAt } from "./credentials.ts";
-import type { Login, Proven, ProvenByPassword } from "./login.ts";
+import type { Login, Proven, ProvenByPassword, ProvenByToken } from "./login.ts";
 import { OauthLogin } from "./oauth/oauth-login.ts";
-import type { IssuerRules } from "./oauth/token-issuer.ts";
+import { type IssuerRules, reject, type TokenOutcome } from "./oauth/token-issuer.ts";
 import { TokenIssuers, type TokenIssuersPorts } from "./oauth/token-issuers.ts";
 import { type Claim, Passwords, PlainLogin } from "./plain.ts";
 import { type EndedLogin, SaslSession } from "./sasl-session.ts";
@@ -34,6 +34,9 @@ export const namingOf = (all: readonly ListenerLogins[]): ClientNaming => ({
   hasCertificates: all.some(({ mechanisms, certificates }) => mechanisms.length === 0 && certificates !== undefined),
 });
 
+const hasMappedNames = ({ mechanisms, certificates }: ListenerLogins): boolean =>
+  mechanisms.length === 0 && certificates?.mapping.some((rule) => rule !== "DEFAULT") === true;
+
 export interface AuthenticationOptions {
   /** By listener. The other listeners do not authenticate clients. */
   readonly logins: ReadonlyMap<string, ListenerLogins>;
@@ -46,6 +49,10 @@ export interface AuthenticationOptions {
 export interface AuthenticationPorts extends TokenIssuersPorts {
   readonly random: Random;
 }
+
+/** Only Kubernetes issues tokens for `system:` names, and a password must not lock out its ServiceAccount. */
+const needsOwnName = ({ user, allowsNameCollision }: ProvenByToken): boolean =>
+  allowsNameCollision !== true && !user.startsWith(SYSTEM_PREFIX);
 
 /** Who may use a broker's listeners. */
 export class Authentication implements Credentials {
@@ -68,6 +75,10 @@ export class Authentication implements Credentials {
       ports,
       this.logins.flatMap(({ issuers }) => issuers),
     );
+    if (this.logins.some(hasMappedNames) && namingOf(this.logins).issuers.some(({ prefix }) => prefix === undefined)) {
+      const why = 'a listener has mappingRules, and a listener\'s oauth has no prefix; set a prefix such as "sso:"';
+      ports.logger.warn("a token can take the name of a certificate's user", { why });
+    }
   }
 
   /** A broker cannot authenticate users until it has received its first metadata. */
@@ -100,8 +111,28 @@ export class Authentication implements Credentials {
     return this.#passwords.knows(user);
   }
 
+  /** @param accepted  the issuers of the listeners that the client may use. */
+  async checkToken(token: string, accepted: readonly IssuerRules[]): Promise<TokenOutcome> {
+    const outcome = await this.issuers.check(token, accepted);
+    if ("kind" in outcome) return outcome;
+    const credential = this.#collisionOf(outcome);
+    if (credential === null) return outcome;
+    const fix =
+      "set an oauth.prefix that no such user's name starts with, or oauth.allowNameCollisions for a migration";
+    return { ...reject(`it names a user that has ${credential}; ${fix}`), user: outcome.user };
+  }
+
+  /** A token's session also ends when its user gets a password: the user's ACLs are then meant for another client. */
   isCurrent(proven: Proven): boolean {
-    return "endMs" in proven ? this.#ports.clock.monotonic() < proven.endMs : isCurrent(this, proven);
+    if (!("endMs" in proven)) return isCurrent(this, proven);
+    return this.#ports.clock.monotonic() < proven.endMs && !(needsOwnName(proven) && this.knows(proven.user));
+  }
+
+  /** The other credential that authenticates the token's user; null if there is none, or if the token may share it. */
+  #collisionOf(proven: ProvenByToken): string | null {
+    if (!needsOwnName(proven)) return null;
+    if (this.knows(proven.user)) return "a password";
+    return this.#names.values().some((nameOf) => isSubjectName(proven.user, nameOf)) ? "a certificate" : null;
   }
 
   /** The SASL session of a new connection from `host`; null if the listener does not require SASL. */
@@ -144,7 +175,7 @@ export class Authentication implements Credentials {
 
   #newLogin(mechanism: SaslMechanism, { issuers, host }: { issuers: readonly IssuerRules[]; host: string }): Login {
     if (mechanism === "PLAIN") return new PlainLogin(this.#passwords, host);
-    if (mechanism === "OAUTHBEARER") return new OauthLogin((token) => this.issuers.check(token, issuers));
+    if (mechanism === "OAUTHBEARER") return new OauthLogin((token) => this.checkToken(token, issuers));
     return new ScramLogin(mechanism, { credentials: this, nonce: this.#ports.random.id() });
   }
 }

@@ -27,3 +27,12 @@ export function namesBy({ mapping }: Pick<CertificateRules, "mapping">): NameOf 
     return null;
   };
 }
+
+/** Starts a distinguished name as RFC 2253 writes it. */
+const SUBJECT = /^(CN|C|L|ST|STREET|O|OU|UID|DC|\d+(\.\d+)+)=/;
+
+/**
+ * Whether a certificate with `user` as its subject authenticates as that user. Brokers do not know which certificates
+ * a CA has signed, so they cannot recognize a name that a mapping rule derives from a subject.
+ */
+export const isSubjectName = (user: string, nameOf: NameOf): boolean => SUBJECT.test(user) && nameOf(user) === user;

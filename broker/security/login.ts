@@ -14,6 +14,8 @@ export interface ProvenByToken {
   readonly groups?: readonly string[];
   /** By the monotonic clock. */
   readonly endMs: number;
+  /** The token is valid even if its user has a password or a certificate. */
+  readonly allowsNameCollision?: true;
 }
 
 export type Proven = ProvenByPassword | ProvenByToken;

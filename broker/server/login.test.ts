@@ -283,6 +283,47 @@ describe("a client with a token", () => {
     expect(JSON.stringify(broker.lines)).not.toContain(token);
   });
 
+  describe("whose name has a password", () => {
+    const logInAs = (sub: string) => begin(`n,,\x01auth=Bearer ${tokenOf(sub)}\x01\x01`);
+    const withRules = (changed: Partial<IssuerRules>): void => {
+      const issuers = [{ ...rules, ...changed }];
+      broker = new TestBroker({
+        logins: { mechanisms: ["OAUTHBEARER"], issuers },
+        config: { "audit.log.enable": "true" },
+      });
+    };
+
+    test.each(["", "sso:"])("is rejected like any invalid token, and the logs say why; prefix %j", async (prefix) => {
+      withRules(prefix === "" ? {} : { prefix });
+      setPassword(`${prefix}alice`, "secret");
+      const [client, answer] = await logInAs("alice");
+      expect(Buffer.from(answer.authBytes).toString()).toBe('{"status":"invalid_token"}');
+      const { errorMessage } = await later(send(client, "\x01"));
+      expect(errorMessage).toBe("Authentication failed: invalid credentials with SASL mechanism OAUTHBEARER");
+      const fields = { principal: `User:${prefix}alice`, why: expect.stringContaining("a user that has a password") };
+      expect(broker.lines).toMatchObject([{ message: "audit: login", fields }, { fields }]);
+    });
+
+    test.each([{ prefix: "sso:" }, { allowNameCollisions: true }])("is served with %j", async (changed) => {
+      withRules(changed);
+      setPassword("alice", "secret");
+      expect(await ask((await logInAs("alice"))[0])).toBe(0);
+    });
+
+    test("since it authenticated is closed at its next request, and cannot re-authenticate", async () => {
+      const [[client], [renewing]] = [await logInAs("ada"), await logInAs("ada")];
+      setPassword("ada", "secret");
+      void client.request(metadata, 12, METADATA_REQUEST);
+      await client.closed();
+      await broker.clock.advance(1000);
+      await renewing.request(saslHandshake, 1, { mechanism: "OAUTHBEARER" });
+      await send(renewing, `n,,\x01auth=Bearer ${tokenOf("ada")}\x01\x01`);
+      expect((await later(send(renewing, "\x01"))).errorCode).toBe(58);
+      setPassword("ada", null);
+      expect(await ask((await logInAs("ada"))[0])).toBe(0);
+    });
+  });
+
   test("finds one log line about a stored ACL that lacks the listener's prefix", async () => {
     broker = new TestBroker({
       logins: { mechanisms: ["OAUTHBEARER"], issuers: [{ ...rules, groupsClaim: ["groups"], prefix: "sso:" }] },

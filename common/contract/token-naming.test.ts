@@ -33,3 +33,8 @@ test("a superuser is reported if a token can take its name, or if no client can 
   expect(superUserWarnings(["User:admin", "User:system:serviceaccount:shop:app"], [{}])).toEqual([]);
   expect(superUserWarnings(["User:ops"], [])).toEqual([]);
 });
+
+test("the warning says that a password protects a superuser, unless the listener allows collisions", () => {
+  expect(superUserWarnings(["User:ops"], [{}])[0]).toContain("unless that user has a password");
+  expect(superUserWarnings(["User:ops"], [{ allowNameCollisions: true }])[0]).toContain("gets full access;");
+});

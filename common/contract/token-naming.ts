@@ -7,6 +7,7 @@ import { ADMIN_PRINCIPAL, GROUP_PREFIX, isGroupPrincipal, principalOf, SYSTEM_PR
 export interface IssuerNaming {
   readonly prefix?: string;
   readonly groupsClaim?: readonly string[];
+  readonly allowNameCollisions?: boolean;
 }
 
 /** How all listeners together name their clients. */
@@ -55,7 +56,10 @@ export function superUserWarnings(superUsers: readonly string[], issuers: readon
   const groups = superUsers.filter(isGroupPrincipal).flatMap((group) => unmatchedGroup(group, issuers) ?? []);
   const warnings = groups.map((problem) => `the superuser ${problem}`);
   const users = superUsers.filter((principal) => !isGroupPrincipal(principal) && !isReserved(principal));
-  if (users.length === 0 || issuers.every(({ prefix }) => prefix !== undefined)) return warnings;
-  const risk = `a token with the name of a superuser gets full access (${users.join(", ")})`;
+  const unprefixed = issuers.filter(({ prefix }) => prefix === undefined);
+  if (users.length === 0 || unprefixed.length === 0) return warnings;
+  const allowsCollisions = unprefixed.some(({ allowNameCollisions }) => allowNameCollisions === true);
+  const exception = allowsCollisions ? "" : " unless that user has a password";
+  const risk = `a token with the name of a superuser (${users.join(", ")}) gets full access${exception}`;
   return [`a listener's oauth has no prefix, so ${risk}; set a prefix such as "sso:"`, ...warnings];
 }

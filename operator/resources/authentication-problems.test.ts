@@ -42,10 +42,19 @@ test.each<[object, number]>([
   [{ prefix: "sso:" }, 1],
   [{ groupsClaim: ["groups"] }, 1],
   [{ requiredClaims: {} }, 1],
+  [{ allowNameCollisions: true }, 1],
+  [{ allowNameCollisions: false }, 0],
   [{ requiredClaims: { b: "2", a: "1" } }, 0],
   [{ prefix: "sso:", audience: "other" }, 0],
 ])("listeners with the same issuer and audience must have the same claim rules: %j", (change, count) => {
   const first = { jwksUrl: "https://a.test", requiredClaims: { a: "1", b: "2" } };
   const listeners = [first, { ...first, ...change }].map((fields) => ({ port: 9092, authentication: oauth(fields) }));
   expect(authenticationProblems({ listeners })).toHaveLength(count);
+});
+
+test("brokers get allowNameCollisions only if it is true", () => {
+  const sent = (fields: object) => loginsOf(read(oauth({ jwksUrl: "https://a.test", ...fields })), null).oauth;
+  expect(sent({ allowNameCollisions: false })).toStrictEqual(sent({}));
+  expect(sent({})).not.toHaveProperty("allowNameCollisions");
+  expect(sent({ allowNameCollisions: true })).toMatchObject({ allowNameCollisions: true });
 });

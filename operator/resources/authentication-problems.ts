@@ -41,8 +41,13 @@ function oauthProblems({ authorities, jwks, jwksUrl, proxyUrl, prefix = "" }: Oa
   ];
 }
 
-const claimRulesOf = ({ groupsClaim, prefix, requiredClaims = {} }: OauthSpec): string =>
-  JSON.stringify([groupsClaim, prefix, Object.entries(requiredClaims).sort(([a], [b]) => (a < b ? -1 : 1))]);
+const claimRulesOf = ({ groupsClaim, prefix, allowNameCollisions = false, requiredClaims = {} }: OauthSpec): string =>
+  JSON.stringify([
+    groupsClaim,
+    prefix,
+    allowNameCollisions,
+    Object.entries(requiredClaims).sort(([a], [b]) => (a < b ? -1 : 1)),
+  ]);
 
 /** Listeners that accept the same tokens must agree, or a client could choose the one with fewer restrictions. */
 function conflicts(oauth: OauthSpec | undefined, earlier: NonNullable<ClusterSpec["listeners"]>): string[] {
@@ -52,7 +57,8 @@ function conflicts(oauth: OauthSpec | undefined, earlier: NonNullable<ClusterSpe
     return hasSameTokens && claimRulesOf(other) !== claimRulesOf(oauth);
   });
   const listener = `spec.listeners[${index}], which has the same issuer and audience`;
-  return at("oauth", index < 0 ? null : `must have the same groupsClaim, prefix and requiredClaims as ${listener}`);
+  const fields = "groupsClaim, prefix, allowNameCollisions and requiredClaims";
+  return at("oauth", index < 0 ? null : `must have the same ${fields} as ${listener}`);
 }
 
 function urlProblem(text: string | undefined): string | null {

@@ -96,8 +96,16 @@ export const oauthSchema = closed(
         minLength: 1,
         maxLength: 64,
         description:
-          'Prepended to the user and group names of tokens, such as "sso:". Without it, a token gets the ACLs of ' +
-          "a password user with the same name.",
+          'Prepended to the user and group names of tokens, such as "sso:". A token is rejected if the ' +
+          "resulting name belongs to a user with a password or a certificate.",
+      }),
+    ),
+    allowNameCollisions: Type.Optional(
+      Type.Boolean({
+        "x-tidemark-default": false,
+        description:
+          "Accepts a token whose user has a password or a certificate, for a migration between these methods. The " +
+          "token gets that user's ACLs. Requires brokers of 0.8.0 or later.",
       }),
     ),
     requiredClaims: Type.Optional(

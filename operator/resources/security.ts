@@ -51,8 +51,12 @@ export interface Logins {
   readonly certificates?: CertificatesSpec;
 }
 
-const oauthOf = ({ localUrl: _, jwks, ...oauth }: OauthSpec): NonNullable<Logins["oauth"]> =>
-  jwks === undefined ? oauth : { ...oauth, jwks: { keys: jwks.keys.map(publicMembersOf) } };
+const oauthOf = ({ localUrl: _, jwks, allowNameCollisions, ...oauth }: OauthSpec): NonNullable<Logins["oauth"]> => ({
+  ...oauth,
+  // Brokers of 0.7.0 reject the field, so they get it only if it is used (ADR 21).
+  ...(allowNameCollisions === true && { allowNameCollisions }),
+  ...(jwks !== undefined && { jwks: { keys: jwks.keys.map(publicMembersOf) } }),
+});
 
 /** @param accounts  null where there is no Kubernetes. */
 export function loginsOf({ serviceAccounts, ...rest }: Authentication, accounts: AccountTokens | null): Logins {

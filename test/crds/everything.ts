@@ -47,6 +47,7 @@ const oauth = {
   jwksUrl: "https://login.example.org/keys",
   localUrl: false,
   allowMissingAudience: false,
+  allowNameCollisions: false,
   proxyUrl: "http://egress.example.org:3128",
   authorities: PEM,
   jwks: { keys: [jwk] },

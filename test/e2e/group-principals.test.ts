@@ -148,3 +148,17 @@ test("a token with 1,000 groups works over SASL and HTTP, and one with more is r
   }
   expect(await statusOf(tokenOf([...groups, "another"]), "/topics/orders/records")).toBe(401);
 });
+
+test("a token is rejected on every interface while its user has a password", async () => {
+  const token = tokenOf(["payments"]);
+  const stream = await http(token, "/topics/orders/events?from=end");
+  await site.told("users", "create", "sso:ada");
+  for (const broker of BROKERS) {
+    await until("the registry rejects it", async () => (await statusOf(token, "/subjects", { broker })) === 401);
+  }
+  expect(await statusOf(token, "/topics/orders/records")).toBe(401);
+  await expect(command(token, "topics", "list")).rejects.toThrow();
+  expect(await stream.text()).toContain("event: error");
+  await site.told("users", "delete", "sso:ada", "--yes");
+  await until("it is accepted again", async () => (await statusOf(token, "/topics/orders/records")) === 200);
+});

@@ -144,7 +144,7 @@ async function provenBy(
 ): Promise<Proven | Failed | Unavailable> {
   const [, token] = BEARER.exec(header) ?? [];
   if (token !== undefined)
-    return authentication.issuers.check(
+    return authentication.checkToken(
       token,
       listeners.flatMap(({ issuers }) => issuers),
     );

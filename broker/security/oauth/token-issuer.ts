@@ -20,6 +20,8 @@ export interface IssuerRules {
   readonly groupsClaim?: readonly string[];
   /** Prepended to the issuer's user and group names. */
   readonly prefix?: string;
+  /** A token may name a user that has a password or a certificate. Default: false. */
+  readonly allowNameCollisions?: boolean;
   /** The values that a token must have, by claim. */
   readonly requiredClaims?: Readonly<Record<string, string>>;
   /** The issuer is Kubernetes: its users are service accounts, and nobody else's are. */
@@ -39,7 +41,7 @@ const KEYS_UNAVAILABLE: Unavailable = {
   why: "the broker cannot fetch the OAuth issuer's keys to verify the token",
 };
 
-const reject = (why: string): Failed => ({ kind: "failed", why: `token rejected: ${why}` });
+export const reject = (why: string): Failed => ({ kind: "failed", why: `token rejected: ${why}` });
 
 /** Who issues tokens, and what must be true of them. Source: Kafka's BrokerJwtValidator; RFC 7519, 4.1. */
 export class TokenIssuer {
@@ -102,7 +104,12 @@ export class TokenIssuer {
     const nowMs = this.#clock.now();
     // A token that expired within the tolerated clock skew lasts until the end of that tolerance.
     const leftMs = expiresAtMs > nowMs ? expiresAtMs - nowMs : expiresAtMs + SKEW_MS - nowMs;
-    return { user, endMs: this.#clock.monotonic() + leftMs, ...(groups.length > 0 && { groups }) };
+    return {
+      user,
+      endMs: this.#clock.monotonic() + leftMs,
+      ...(groups.length > 0 && { groups }),
+      ...(this.#rules.allowNameCollisions === true && { allowsNameCollision: true }),
+    };
   }
 
   /** The first user has a password, and service accounts are Kubernetes' own: no other issuer can make either. */

@@ -2,6 +2,7 @@ import type { CurrentUser } from "#contract/managed-user.ts";
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import { hasRestoredPassword, principalOf, type UserRow } from "#contract/users.ts";
 import type { KubernetesObject, ObjectName } from "../../ports/kubernetes.ts";
+import { issuersOf } from "../../resources/security.ts";
 import type { ClusterResource, UserResource } from "../../specs/custom-resources.ts";
 import { hasOwner } from "../../specs/user-secret.ts";
 import type { Advice } from "../cluster-reference.ts";
@@ -55,12 +56,29 @@ function principalInUse({ user, name, cluster, current }: Claim): OwnershipBlock
   if (cluster.spec.authorization?.superUsers?.includes(principal) === true) {
     return { reason: "ReservedName", message: `${principal} is a superuser of the Cluster. Choose another username.` };
   }
+  const prefix = prefixInNamespace({ user, cluster, name });
+  if (prefix !== undefined) {
+    const next =
+      'Have an administrator choose an oauth.prefix such as "sso:", or list the namespace in allowedNamespaces.';
+    return { reason: "ReservedName", message: `Names that start with ${prefix} belong to OAuth tokens. ${next}` };
+  }
   const hasAccess = current.acls.some(
     (acl) => acl.principal === principal && acl.permission === "ALLOW" && acl.leftBy !== user.metadata.namespace,
   );
   if (!hasAccess) return null;
   const next = "Choose another username, or have an administrator remove them until this User is Ready.";
   return { reason: "MadeByTool", message: `${principal} already has ACLs that a tool created. ${next}` };
+}
+
+/**
+ * With the OAuth prefix `sso.`, a User of namespace `sso` could take any person's name, and lock the person out with a
+ * password or a Deny. An administrator who lists that namespace by name has given it these names on purpose.
+ */
+function prefixInNamespace({ user, cluster, name }: Pick<Claim, "user" | "cluster" | "name">): string | undefined {
+  if (cluster.spec.allowedNamespaces?.from !== "All") return undefined;
+  return issuersOf(cluster.spec)
+    .map(({ prefix = "" }) => prefix)
+    .find((prefix) => prefix.startsWith(`${user.metadata.namespace}.`) && name.startsWith(prefix));
 }
 
 /**

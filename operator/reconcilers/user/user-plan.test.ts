@@ -202,6 +202,17 @@ describe("a User of another namespace", () => {
     });
   });
 
+  test("cannot take the names of a listener's tokens, unless the Cluster lists its namespace", () => {
+    const reasonWith = (prefix: string, allowedNamespaces: NonNullable<ClusterSpec["allowedNamespaces"]>) => {
+      const oauth = { issuer: "i", audience: "a", jwksUrl: "https://a.test", prefix };
+      const listeners = [{ port: 9092, authentication: { oauth } }];
+      return planUser(observe(foreign(), { listeners, allowedNamespaces })).blocker?.reason;
+    };
+    expect(reasonWith("team.", { from: "All" })).toBe("ReservedName");
+    expect(reasonWith("team.", { from: "Names", names: ["team"] })).toBeUndefined();
+    for (const prefix of ["team:", "te", "team.sso."]) expect(reasonWith(prefix, { from: "All" })).toBeUndefined();
+  });
+
   test("gets every name only where every name is granted", () => {
     const user = foreign({ access: [{ topics: ["*"], roles: ["Producer"] }] });
     const refusedBy = (name: string): number => planUser(observe(user, allowing([{ topics: [name] }]))).refused.length;
