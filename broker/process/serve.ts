@@ -20,7 +20,12 @@ import { loadSystemCalls } from "#adapters/system-calls.ts";
 import { listenTcp, type TcpListener } from "#adapters/tcp-listener.ts";
 import { addCertificateMetrics } from "#adapters/tls/certificate-metrics.ts";
 import type { Certificates } from "#adapters/tls/credentials.ts";
-import { type ClientCertificates, clientCertificateOf, type HandshakeOptions } from "#adapters/tls/handshakes.ts";
+import {
+  type ClientCertificates,
+  clientCertificateOf,
+  type HandshakeOptions,
+  type OnMissing,
+} from "#adapters/tls/handshakes.ts";
 import { ProcessTls } from "#adapters/tls/process-tls.ts";
 import { ThreadCompactor } from "#adapters/thread-compactor.ts";
 import { ThreadSchemaWorker } from "#adapters/thread-schema-worker.ts";
@@ -34,6 +39,8 @@ import { readKeys } from "#adapters/jwks-fetch.ts";
 import { type ListenerLogins, authenticatesAllClients, hasGroupsClaim } from "../security/authentication.ts";
 import { namesBy } from "../security/certificate-names.ts";
 import { httpCertificateRules } from "../security/http-logins.ts";
+import { clientSettingsFor, HTTP_LISTENER, MissingSecurityLog } from "../security/missing-security.ts";
+import { hostOf } from "../server/connection-identity.ts";
 import { METADATA_FILES } from "../control/metadata-file.ts";
 import type { HttpApi } from "../http/api/http-api.ts";
 import type { Address, ExchangeServer } from "#ports/network.ts";
@@ -136,15 +143,9 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
   // until the broker has registered.
   let broker: Broker | null = null;
   let api: HttpApi | null = null;
-  const kafka = await listenAll(options.listeners, { broker: () => broker, admit: files.admit, tls });
-  const apiListener =
-    options.api === null
-      ? null
-      : await listenApi(options.api, (...call) => answerApi(api, ...call), {
-          admit: files.admit,
-          startTls: tls.startClientTls(options.api.certificates, apiHandshakeOf(options)),
-          hasLargeTokens: options.listeners.some(({ logins }) => hasGroupsClaim(logins)),
-        });
+  const missing = new MissingSecurityLog({ clock: nodeClock, logger: logAboutPeers });
+  const kafka = await listenAll(options.listeners, { broker: () => broker, admit: files.admit, tls, missing });
+  const apiListener = await listenForApi(options, { api: () => api, admit: files.admit, tls, missing });
   const { dataFolder } = options;
   const slabs = slabPoolFor(getHeapStatistics().heap_size_limit);
   const http = await listenForProcesses(options.http.at, { broker: () => broker, logger, tokens, tls, dataFolder });
@@ -199,7 +200,11 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
 
 /** The authentication settings of each listener, and the authorization settings. */
 const securityOf = ({ listeners, authorization }: ServeOptions): ClientSecurity => ({
-  logins: new Map(listeners.flatMap(({ name, logins }) => (logins === null ? [] : [[name, logins]]))),
+  logins: new Map(
+    listeners.flatMap(({ name, logins, certificates }) =>
+      logins === null ? [] : [[name, { ...logins, hasTls: certificates !== undefined }]],
+    ),
+  ),
   authorization,
 });
 
@@ -299,22 +304,51 @@ function apiHandshakeOf({ listeners }: Pick<ServeOptions, "listeners">): ClientH
   return rules === null ? {} : { clientCertificates: modeOf(rules) };
 }
 
+/** What the ports for clients share. */
+interface ClientPorts {
+  readonly admit: (socket: Socket) => boolean;
+  readonly tls: ProcessTls;
+  readonly missing: MissingSecurityLog;
+}
+
+const reporterFor =
+  (log: MissingSecurityLog, port: { listener: string; needs: string }): OnMissing =>
+  (missing, remote) =>
+    log.report(missing, { ...port, host: hostOf(remote) });
+
+async function listenForApi(
+  { api: at, listeners }: ServeOptions,
+  { api, admit, tls, missing }: ClientPorts & { api: () => HttpApi | null },
+): Promise<ApiListener | null> {
+  if (at === null) return null;
+  const handshake = apiHandshakeOf({ listeners });
+  const needs = `an https:// URL${handshake.clientCertificates === "required" ? "; a client certificate" : ""}`;
+  const onMissing = reporterFor(missing, { listener: HTTP_LISTENER, needs });
+  return await listenApi(at, (...call) => answerApi(api(), ...call), {
+    admit,
+    startTls: tls.startClientTls(at.certificates, { ...handshake, onMissing }),
+    onPlaintext: (remote) => onMissing("tls", remote),
+    hasLargeTokens: listeners.some(({ logins }) => hasGroupsClaim(logins)),
+  });
+}
+
 function listenAll(
   listeners: readonly Listener[],
-  { broker, admit, tls }: { broker: () => Broker | null; admit: (socket: Socket) => boolean; tls: ProcessTls },
+  { broker, admit, tls, missing }: ClientPorts & { broker: () => Broker | null },
 ): Promise<TcpListener[]> {
   return Promise.all(
-    listeners.map(({ at, name, certificates, logins }) =>
-      listenTcp(
+    listeners.map(({ at, name, certificates, logins }) => {
+      const onMissing = reporterFor(missing, { listener: name, needs: clientSettingsFor({ ...logins, hasTls: true }) });
+      return listenTcp(
         at,
         (stream, subject) => {
           const serving = broker();
           if (serving === null) stream.destroy();
           else serving.acceptClient(stream, name, subject);
         },
-        { admit, startTls: tls.startClientTls(certificates, handshakeOf(logins)) },
-      ),
-    ),
+        { admit, startTls: tls.startClientTls(certificates, { ...handshakeOf(logins), onMissing }) },
+      );
+    }),
   );
 }
 

@@ -6,6 +6,7 @@ import { ANONYMOUS } from "./access-control.ts";
 import { type CertificateRules, isSubjectName, type NameOf, namesBy } from "./certificate-names.ts";
 import { type Credentials, isCurrent, verifierAt } from "./credentials.ts";
 import type { Login, Proven, ProvenByPassword, ProvenByToken } from "./login.ts";
+import { clientSettingsFor } from "./missing-security.ts";
 import { OauthLogin } from "./oauth/oauth-login.ts";
 import { type IssuerRules, reject, type TokenOutcome } from "./oauth/token-issuer.ts";
 import { TokenIssuers, type TokenIssuersPorts } from "./oauth/token-issuers.ts";
@@ -20,6 +21,8 @@ export interface ListenerLogins {
   readonly issuers: readonly IssuerRules[];
   /** If omitted, the listener requests no client certificates. */
   readonly certificates?: CertificateRules;
+  /** For the log line that names a client's missing settings. Default: false. */
+  readonly hasTls?: boolean;
 }
 
 /** Whether every client of such a listener has a name. */
@@ -99,6 +102,11 @@ export class Authentication implements Credentials {
   /** The settings of each listener that authenticates clients. */
   get logins(): readonly ListenerLogins[] {
     return [...this.#options.logins.values()];
+  }
+
+  /** What a client of this listener must set, for the log. */
+  clientSettingsOn(listener: string): string {
+    return clientSettingsFor(this.#options.logins.get(listener) ?? {});
   }
 
   /** Null when the name or the password is wrong. "crowded": too many clients from there wait already. */

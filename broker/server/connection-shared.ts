@@ -40,6 +40,8 @@ export interface ConnectionShared<Connection> extends AccountShared {
   readonly handlers: ReadonlyMap<number, Handler>;
   /** The answer, in version 0, to an ApiVersions request of a version that is not served. */
   readonly apiVersionsRefusal: unknown;
+  /** The client sent a request before it had authenticated, and its connection is closed. */
+  onMissingSasl(connection: Connection): void;
   onClosed(connection: Connection): void;
   /** A handler threw, and its connection is closed. The process decides whether it goes on. */
   onBug(error: unknown): void;

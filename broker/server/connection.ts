@@ -239,7 +239,10 @@ export class Connection extends ConnectionIdentity implements RequestOwner {
   }
 
   #endLogin(): void {
-    if (this.session?.principal === null) this.#refuse("client did not authenticate in time", {});
+    if (this.session?.principal !== null) return;
+    // A health probe sends nothing.
+    if (this.#preAuth!.bytes === 0) this.#abort();
+    else this.#refuse("client did not authenticate in time", { listener: this.listener });
   }
 
   /** A frame in a slab stays valid until its handler has returned, or until the handler's promise has settled. */
@@ -278,7 +281,7 @@ export class Connection extends ConnectionIdentity implements RequestOwner {
     const { apiKey: key, apiVersion: version } = start;
     if (this.session?.admits(key) === false) {
       const { principal } = this.session;
-      if (principal === null) return this.#refuse("request received before authentication", { key, version });
+      if (principal === null) return this.#refuseWithoutSasl();
       return this.#refuse("SASL session has expired, or its password was revoked", { principal, key, version });
     }
     const handler = this.#shared.handlers.get(key);
@@ -441,8 +444,17 @@ export class Connection extends ConnectionIdentity implements RequestOwner {
   }
 
   #refuse(what: string, fields: Record<string, unknown>): void {
-    this.#shared.metrics.refusals.add(1);
     this.#shared.logger.warn(`${what}; closing the connection`, { remote: this.remote, ...fields });
+    this.#abort();
+  }
+
+  #refuseWithoutSasl(): void {
+    this.#shared.onMissingSasl(this);
+    this.#abort();
+  }
+
+  #abort(): void {
+    this.#shared.metrics.refusals.add(1);
     this.#stopStartingRequests();
     this.#inbox.clear();
     this.#stream.destroy();

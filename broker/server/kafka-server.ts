@@ -8,6 +8,7 @@ import { handlers, interBrokerHandlers, versionRefusal } from "../handlers/table
 import { ConnectionLimits } from "../quotas/connection-limits.ts";
 import { ANONYMOUS } from "../security/access-control.ts";
 import type { Authentication } from "../security/authentication.ts";
+import { MissingSecurityLog } from "../security/missing-security.ts";
 import type { EndedLogin } from "../security/sasl-session.ts";
 import { hostOf } from "./connection-identity.ts";
 import { Connection } from "./connection.ts";
@@ -53,6 +54,7 @@ export class KafkaServer {
     this.#limits = new ConnectionLimits(options.broker.quotas, () => options.broker.config());
     const served = new Map((options.handlers ?? handlers).map((handler) => [handler.api.key, handler]));
     const { socketRequestMaxBytes, connectionsMaxIdleMs } = options.broker.config();
+    const missing = new MissingSecurityLog(ports);
     this.#shared = {
       broker: options.broker,
       clock: ports.clock,
@@ -73,6 +75,8 @@ export class KafkaServer {
       onMemoryWait: () => this.#reclaimSoon(),
       handlers: new Map([...served, ...interBrokerHandlers.map((handler) => [handler.api.key, handler] as const)]),
       apiVersionsRefusal: versionRefusal,
+      onMissingSasl: ({ listener, host }) =>
+        missing.report("sasl", { listener, host, needs: this.#authentication?.clientSettingsOn(listener) ?? "" }),
       onClosed: (connection) => {
         this.#connections.delete(connection);
         if (connection.listener !== NO_LISTENER) this.#limits.release(connection.host);

@@ -122,6 +122,23 @@ describe("a client of a listener with authentication", () => {
 });
 
 describe("a client that has not logged in", () => {
+  test("causes one log line with the settings that it needs, however often it retries", async () => {
+    for (let attempt = 0; attempt < 3; attempt++) {
+      const client = broker.connect(SASL_LISTENER);
+      void client.request(metadata, 12, METADATA_REQUEST);
+      await client.closed();
+    }
+    const fields = { listener: SASL_LISTENER, needs: expect.stringContaining("sasl.mechanism=SCRAM-SHA-256 or PLAIN") };
+    expect(broker.lines).toMatchObject([{ message: expect.stringContaining("without SASL"), fields }]);
+  });
+
+  test("and sends nothing is closed without a log line", async () => {
+    const probe = broker.connect(SASL_LISTENER);
+    await broker.clock.advance(31_000);
+    await probe.closed();
+    expect(broker.lines).toEqual([]);
+  });
+
   test("may announce no more than a login takes, and afterwards as much as anybody", async () => {
     const announce = (client: TestClient): void => client.send([Buffer.from([0, 16, 0, 0])]);
     const stranger = broker.connect(SASL_LISTENER);

@@ -20,6 +20,8 @@ const HEADER_BYTES_WITH_TOKEN_MAX = HEADER_BYTES_MAX + 64 * 1024;
 interface ApiListenerOptions {
   readonly admit?: (socket: Socket) => boolean;
   readonly startTls?: StartTls | undefined;
+  /** Reports the address and port of a client that is rejected because it does not use TLS. */
+  readonly onPlaintext?: (remote: string) => void;
   /** Bearer tokens list their users' groups. */
   readonly hasLargeTokens?: boolean;
 }
@@ -38,7 +40,7 @@ export interface ApiListener {
 export async function listenApi(
   { host, port }: Address,
   handle: (request: IncomingMessage, response: ServerResponse) => void,
-  { admit = () => true, startTls, hasLargeTokens = false }: ApiListenerOptions = {},
+  { admit = () => true, startTls, onPlaintext, hasLargeTokens = false }: ApiListenerOptions = {},
 ): Promise<ApiListener> {
   const limits = {
     headersTimeout: HEADERS_MS_MAX,
@@ -56,7 +58,8 @@ export async function listenApi(
     if (!admit(socket)) socket.destroy();
     else if (startTls !== undefined) sendCloseNotifyAtDestroy(socket);
   });
-  const closeUnknown = startTls === undefined ? null : acceptTls(server, startTls, { isRequired: true });
+  const closeUnknown =
+    startTls === undefined ? null : acceptTls(server, startTls, { isRequired: true, onRejected: onPlaintext });
   server.on("clientError", (error, socket) => {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ECONNRESET" || !socket.writable) return void socket.destroy();

@@ -57,7 +57,7 @@ async function seenAs(
     },
   );
   const rules = { authentication, access: null, mustLogIn: true, certificateOf: clientCertificateOf };
-  const callers = new CallerAuthenticator(rules, context.audit, context.logger);
+  const callers = new CallerAuthenticator(rules, context.audit, context);
   const asked = httpCertificateRules(listeners);
   const credentials = credentialsOf(
     { ...(await processFiles(server)), authorities: asked?.authorities ?? "" },

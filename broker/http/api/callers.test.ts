@@ -124,7 +124,10 @@ describe("where every listener asks who its clients are", () => {
     const refused = await ask(null, "/topics");
     expect([refused.status, refused.headers.get("www-authenticate")]).toEqual([401, expect.stringMatching(/^Basic /)]);
     expect(await refused.json()).toMatchObject({ error_code: 40101 });
-    expect(broker.lines).toEqual([]);
+    expect(await statusOf(null, "/topics")).toBe(401);
+    const needs = "a user name and password (HTTP Basic), or a bearer token";
+    const fields = { listener: "HTTP API", host: "127.0.0.1", needs };
+    expect(broker.lines.splice(0)).toMatchObject([{ message: expect.stringContaining("no credentials"), fields }]);
     const wrong = statusOf("alice", "/topics", { password: "wrong" });
     const isAnswered = await Promise.race([wrong, settled(() => broker.lines.length === 1)]);
     expect(isAnswered).toBe("not yet");

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
+import type { Clock } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Operation, ResourceType } from "#contract/acls.ts";
 import { principalOf } from "#contract/users.ts";
@@ -17,6 +18,7 @@ import {
   type Unavailable,
   WRONG_PASSWORD,
 } from "../../security/login.ts";
+import { HTTP_LISTENER, MissingSecurityLog } from "../../security/missing-security.ts";
 import { ApiError, serviceUnavailable } from "./api-error.ts";
 
 /** Name of this API in the log of authorization denials. */
@@ -63,12 +65,14 @@ export class CallerAuthenticator {
   readonly #rules: CallerRules;
   readonly #audit: BrokerContext["audit"];
   readonly #logger: Logger;
+  readonly #missing: MissingSecurityLog;
   /** The last user of each connection. Further requests of the same user are not audited as logins. */
   readonly #lastUsers = new WeakMap<Socket, string>();
 
-  /** @param logger  must limit its rate. */
-  constructor(rules: CallerRules, audit: BrokerContext["audit"], logger: Logger) {
-    this.#logger = logger;
+  /** @param ports  `logger` must limit its rate. */
+  constructor(rules: CallerRules, audit: BrokerContext["audit"], ports: { clock: Clock; logger: Logger }) {
+    this.#logger = ports.logger;
+    this.#missing = new MissingSecurityLog(ports);
     this.#rules = rules;
     this.#audit = audit;
   }
@@ -85,7 +89,7 @@ export class CallerAuthenticator {
     const listeners = listenersOpenTo(authentication.logins, certificate);
     if (authorization === undefined) {
       const user = certificate && authentication.userOfCertificate(certificate.subject, listeners);
-      if (user === null) return mustLogIn ? unauthenticated(listeners) : this.#caller(host, null);
+      if (user === null) return mustLogIn ? this.#withoutCredentials(host, listeners) : this.#caller(host, null);
       const identity = { user, isByCertificate: true } as const;
       this.#auditLogin(identity, { by: "HTTP certificate", host, socket });
       return this.#caller(host, identity);
@@ -95,6 +99,15 @@ export class CallerAuthenticator {
       return serviceUnavailable(`${outcome.why}; retry the request`);
     this.#auditLogin(outcome, { by: BEARER.test(authorization) ? "HTTP Bearer" : "HTTP Basic", host, socket });
     return "kind" in outcome ? unauthenticated(listeners) : this.#caller(host, outcome);
+  }
+
+  #withoutCredentials(host: string, listeners: readonly ListenerLogins[]): ApiError {
+    const needs =
+      schemesOf(listeners)
+        .map(({ what }) => what)
+        .join(", or ") || "a client certificate that names a user";
+    this.#missing.report("httpCredentials", { listener: HTTP_LISTENER, host, needs });
+    return unauthenticated(listeners);
   }
 
   /** Writes a login to the audit log, and a failure also to the log. */
@@ -171,13 +184,15 @@ const BASIC_SCHEME = {
 };
 const BEARER_SCHEME = { challenge: 'Bearer realm="Tidemark"', what: "a bearer token" };
 
+const schemesOf = (listeners: readonly ListenerLogins[]): (typeof BASIC_SCHEME)[] => [
+  ...(passwordMechanismsOf(listeners).length > 0 ? [BASIC_SCHEME] : []),
+  ...(listeners.some(({ issuers }) => issuers.length > 0) ? [BEARER_SCHEME] : []),
+];
+
 /** Offers only the schemes that these listeners accept. */
 function unauthenticated(listeners: readonly ListenerLogins[]): ApiError {
   const unauthorized = { status: 401, errorCode: 40101 };
-  const schemes = [
-    ...(passwordMechanismsOf(listeners).length > 0 ? [BASIC_SCHEME] : []),
-    ...(listeners.some(({ issuers }) => issuers.length > 0) ? [BEARER_SCHEME] : []),
-  ];
+  const schemes = schemesOf(listeners);
   if (schemes.length === 0) {
     return new ApiError(
       unauthorized,

@@ -73,7 +73,7 @@ export class HttpApi {
     const { broker, peers, random } = parts;
     this.#parts = parts;
     this.#logger = new LimitedLogger(parts);
-    this.#callers = new CallerAuthenticator(parts.callers, broker.audit, this.#logger);
+    this.#callers = new CallerAuthenticator(parts.callers, broker.audit, { clock: parts.clock, logger: this.#logger });
     const readers: Readers = new Readers({ broker, peers, metrics: () => metrics });
     const metrics: ApiMetrics = new ApiMetrics(parts.metrics, { readers: () => readers.count });
     const producer = new Producer({ broker, peers });

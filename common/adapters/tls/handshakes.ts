@@ -37,7 +37,12 @@ export interface HandshakeOptions {
   readonly clientCertificates?: ClientCertificates | undefined;
   /** Whether a trusted certificate names a user. If not, the client gets an alert, and `onOpen` must close it. */
   readonly namesUser?: ((subject: string) => boolean) | undefined;
+  /** Reports a client that is closed because it lacks TLS or a certificate. If omitted, a general line is logged. */
+  readonly onMissing?: OnMissing | undefined;
 }
+
+/** @param remote  the client's address and port. */
+export type OnMissing = (missing: "tls" | "certificate", remote: string) => void;
 
 /** `requested`: a client without a certificate may connect. One that nobody trusted has signed ends the connection. */
 export type ClientCertificates = "requested" | "required";
@@ -98,6 +103,7 @@ export class Handshakes {
       isBetweenProcesses,
       clientCertificates,
       namesUser,
+      onMissing = this.#logMissing,
     }: HandshakeOptions & {
       context: SecureContext;
       find: (host: string) => Credentials | null;
@@ -120,7 +126,7 @@ export class Handshakes {
         // A certificate with a wrong signature leaves an error in OpenSSL's queue. If the rest of the client's flight
         // has not arrived yet, Node takes that for a failed handshake, and OpenSSL sends no alert.
         if (isCryptoError(error)) fatalAlert?.sendAfterError(alerts.badCertificate);
-        this.#log(error, remote);
+        this.#log(error, { remote, onMissing });
       }
       socket.destroy();
     };
@@ -135,6 +141,7 @@ export class Handshakes {
     socket.on("close", finish);
     socket.once("secure", () => {
       const alert = fatalAlert && this.#verify(socket, { remote, isRequired: clientCertificates === "required" });
+      if (alert === alerts.certificateRequired) onMissing("certificate", remote);
       if (alert !== null) {
         fatalAlert?.send(alert);
         // Closing with unread bytes would reset the connection, and the client could lose the alert. Until the client
@@ -156,11 +163,7 @@ export class Handshakes {
   /** Verifies the client's certificate before any request is read. @returns the alert that rejects it, or null. */
   #verify(socket: TLSSocket, { remote, isRequired }: { remote: string; isRequired: boolean }): Alert | null {
     const leaf = socket.getPeerX509Certificate();
-    if (leaf === undefined) {
-      if (!isRequired) return null;
-      this.#logger.warn("client presented no certificate; closing", { remote });
-      return alerts.certificateRequired;
-    }
+    if (leaf === undefined) return isRequired ? alerts.certificateRequired : null;
     const subject = subjectOf(leaf);
     if (subject === null) {
       this.#logger.warn("a client's certificate is not trusted; closing", { remote, reason: "not encoded in DER" });
@@ -175,10 +178,18 @@ export class Handshakes {
     return alertFor(fault);
   }
 
-  #log({ code, message }: NodeJS.ErrnoException, remote: string): void {
+  readonly #logMissing: OnMissing = (missing, remote) => {
+    if (missing === "tls") this.#logger.warn("plaintext client connected to a TLS port; closing", { remote });
+    else this.#logger.warn("client presented no certificate; closing", { remote });
+  };
+
+  #log(
+    { code, message }: NodeJS.ErrnoException,
+    { remote, onMissing }: { remote: string; onMissing: OnMissing },
+  ): void {
     // Load balancers connect only to see whether the port is open.
     if (code === "ECONNRESET" || code === "EPIPE") return;
-    if (isPlaintextPeerError(code)) this.#logger.warn("plaintext client connected to a TLS port; closing", { remote });
+    if (isPlaintextPeerError(code)) onMissing("tls", remote);
     else this.#logger.warn("a TLS handshake failed; closing", { remote, reason: code ?? message });
   }
 }

@@ -17,7 +17,14 @@ const REFUSED = `HTTP/1.1 400 Bad Request\r\nconnection: close\r\ncontent-length
  * @returns closes the connections that the server does not know yet, as their clients have sent nothing or are still in
  * the handshake. A server that stops would wait for them.
  */
-export function acceptTls(server: Server, startTls: StartTls, { isRequired = false } = {}): () => void {
+export function acceptTls(
+  server: Server,
+  startTls: StartTls,
+  {
+    isRequired = false,
+    onRejected,
+  }: { isRequired?: boolean; onRejected?: ((remote: string) => void) | undefined } = {},
+): () => void {
   // What Node does with a new connection. It does the same with the decrypted one.
   const listeners = server.listeners("connection");
   const unknown = new Set<Socket>();
@@ -31,8 +38,10 @@ export function acceptTls(server: Server, startTls: StartTls, { isRequired = fal
     accepted.once("close", () => unknown.delete(accepted));
     onFirstByte(accepted, (byte) => {
       if (byte === HANDSHAKE) startTls(accepted, serve);
-      else if (isRequired) accepted.end(REFUSED, () => accepted.destroy());
-      else serve(accepted);
+      else if (isRequired) {
+        onRejected?.(`${accepted.remoteAddress ?? "unknown"}:${accepted.remotePort ?? 0}`);
+        accepted.end(REFUSED, () => accepted.destroy());
+      } else serve(accepted);
     });
   });
   return () => {
