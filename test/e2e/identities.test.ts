@@ -5,6 +5,7 @@ import { newCertificate } from "#adapters/tls/authority.ts";
 import { authorityOf, thisHour } from "#adapters/tls/testing/certificates.ts";
 import { Producer, stringSerializers } from "@platformatic/kafka";
 import { Kafka, type KafkaConfig, logLevel } from "kafkajs";
+import { until } from "#testing/until.ts";
 import { TokenMaker } from "../../broker/security/testing/token-maker.ts";
 import { withAdmin } from "../harness/clients/with-admin.ts";
 import { customResource } from "../harness/custom-resource.ts";
@@ -70,6 +71,10 @@ test("a client is whom its certificate names, and administrators come by one", a
   const ssl = { rejectUnauthorized: false };
   expect(await topicsSeenWith({ ssl: { ...ssl, cert, key } })).toEqual(["orders"]);
   await expect(topicsSeenWith({ ssl })).rejects.toThrow();
+  await expect(topicsSeenWith({})).rejects.toThrow();
+  const log = (): string => readFileSync(path.join(site.folder, "logs", "broker-0.log"), "utf8");
+  await until("the broker logs the plaintext client", () => log().includes("connected without TLS"));
+  expect(log()).toMatch(/client presented no certificate.*security.protocol=SSL; a client certificate/);
 });
 
 test("a producer that logs in anew again and again writes on without an error", async () => {

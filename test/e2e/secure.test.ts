@@ -62,6 +62,7 @@ test("after `up --secure` clients, brokers and the HTTP API speak TLS for good, 
 
   expect(api).toMatch(/^https:/);
   expect(await (await fetch((api ?? "").replace("https", "http"))).text()).toBe("this port accepts https only");
+  await until(() => inFolder("logs", "broker-0.log").includes('"needs":"an https:// URL"'));
   const { port } = new URL(api ?? "");
   const topics = await new Promise<string>((resolve, reject) => {
     const createConnection = () => connect({ host: "127.0.0.1", port: Number(port), ca: inFolder("tls", "ca.crt") });
