@@ -19,6 +19,7 @@ import {
 } from "node:fs";
 import path from "node:path";
 import type { Readable } from "node:stream";
+import { DIRECTORY_MODE } from "#adapters/file-modes.ts";
 import { isOutOfInodes, spaceOf } from "#adapters/file-system-space.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { decodeText } from "#base/bom-decoder.ts";
@@ -52,14 +53,14 @@ export function failed(file: string, error: unknown): TidemarkError {
   });
 }
 
-/** Makes `folder` and those above it. */
+/** Makes `folder` and those above it, closed to other users. Existing directories keep their modes. */
 export function makeFolder(folder: string): void {
   const above = path.dirname(folder);
   try {
     if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() === true) return;
     // One by one: Node's own recursion never ends where the system answers "no such file" to mkdir, as in /proc.
     if (above !== folder && !existsSync(above)) makeFolder(above);
-    mkdirSync(folder);
+    mkdirSync(folder, DIRECTORY_MODE);
   } catch (error) {
     throw isTidemarkError(error) ? error : failed(folder, error);
   }

@@ -3,6 +3,7 @@ import { connect, createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { TidemarkError } from "../base/errors.ts";
 import { hasFileLocks, isFileLocked, lockFile } from "./file-lock.ts";
+import { DIRECTORY_MODE } from "./file-modes.ts";
 
 /** A lock on a directory. It lasts until it is released or the process exits, also by SIGKILL. */
 export interface FolderLock {
@@ -30,7 +31,7 @@ const isLinux = (): boolean => process.platform === "linux";
  * @throws TidemarkError FOLDER_IN_USE
  */
 export async function lockFolder(folder: string): Promise<FolderLock> {
-  await mkdir(folder, { recursive: true });
+  await mkdir(folder, { recursive: true, mode: DIRECTORY_MODE });
   const lock = await acquireLock(namesOf(folder, await stat(folder, { bigint: true })));
   if (lock !== null) return lock;
   throw new TidemarkError("FOLDER_IN_USE", `${folder} is in use by another process; stop it, or use another directory`);

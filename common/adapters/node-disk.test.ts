@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm, stat, symlink, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, jest, test } from "@jest/globals";
@@ -201,12 +201,22 @@ test("the machine's identity is the same for two folders of one mount, at every 
   expect(identity.device).toMatch(/^\d+$/);
 });
 
+test("new directories are closed to other users, and the group keeps what the umask allows", async () => {
+  await mkdir(join(root, "usual"));
+  const folder = await openFolder(join(root, "data"));
+  await folder.disk.makeFolder("a/b");
+  const modeOf = async (name: string): Promise<number> => (await stat(join(root, name))).mode & 0o777;
+  const expected = (await modeOf("usual")) & 0o770;
+  expect(await Promise.all(["data", "data/a", "data/a/b"].map(modeOf))).toEqual([expected, expected, expected]);
+  await folder.release();
+});
+
 test("only the owner reads files with secrets, those included that were there before", async () => {
   await writeFile(join(root, "old"), "x", { mode: 0o644 });
   const folder = await openFolder(root, { secretFiles: ["old", "new", "none"] });
   await replaceFile(folder.disk, "new", bytes("x"));
   await replaceFile(folder.disk, "other", bytes("x"));
   const modes = await Promise.all(["old", "new", "other"].map(async (name) => (await stat(join(root, name))).mode));
-  expect(modes.map((mode) => mode & 0o777)).toEqual([0o600, 0o600, 0o644]);
+  expect(modes.map((mode) => mode & 0o777)).toEqual([0o600, 0o600, 0o640]);
   await folder.release();
 });

@@ -34,6 +34,7 @@ import { BacklogReads, type DirectSource } from "./backlog-reads.ts";
 import { BlockingCalls } from "./blocking-calls.ts";
 import { CachedReads } from "./cached-reads.ts";
 import { DIRECT_BYTES_MAX } from "./direct-read.ts";
+import { DIRECTORY_MODE, FILE_MODE } from "./file-modes.ts";
 import { lockFolder } from "./folder-lock.ts";
 import { capacityOf, isOutOfInodes } from "./file-system-space.ts";
 import { GroupSync } from "./group-sync.ts";
@@ -162,7 +163,7 @@ export class NodeDisk implements Disk {
   async open(path: string, options: { create?: boolean } = {}): Promise<DiskFile | null> {
     const full = this.#full(path);
     const flags = this.#access | (options.create === true ? constants.O_CREAT : 0);
-    const mode = this.#secretFiles.has(path) ? OF_OWNER : 0o644;
+    const mode = this.#secretFiles.has(path) ? OF_OWNER : FILE_MODE;
     // A file that cannot even be created has lost its folder.
     const settled = options.create === true ? failing : unlessMissing;
     const descriptor =
@@ -220,7 +221,7 @@ export class NodeDisk implements Disk {
   async makeFolder(path: string): Promise<void> {
     await failing(
       path,
-      withSpace(this.#reservations, () => mkdir(this.#full(path), { recursive: true })),
+      withSpace(this.#reservations, () => mkdir(this.#full(path), { recursive: true, mode: DIRECTORY_MODE })),
     );
   }
 
