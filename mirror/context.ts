@@ -16,12 +16,20 @@ export interface MirrorReporter {
   recordGap(gap: MirrorGap): Promise<void>;
 }
 
+/** What the clusters do not report themselves. */
+export interface KnownProtection {
+  readonly sourceUsesIam: boolean;
+  /** Applies only to brokers that do not report their authorization. */
+  readonly targetEnforcesAcls: boolean;
+}
+
 /** What every part of the mirror process uses. */
 export interface MirrorContext {
   readonly settings: MirrorSettings;
   readonly source: AdminClient;
   readonly sourceClusterId: string;
   readonly target: AdminClient;
+  readonly known?: KnownProtection;
   /** Null unless schemas are copied. */
   readonly registries: { readonly source: RegistryApi; readonly target: RegistryApi } | null;
   readonly report: MirrorReporter;

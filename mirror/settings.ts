@@ -13,6 +13,8 @@ export interface MirrorSettings {
   /** The groups whose offsets are copied. */
   readonly groups: readonly string[];
   readonly copiesAcls: boolean;
+  /** Adds topics also if the copy is less protected than the source. */
+  readonly allowsOpen?: boolean;
   /** The topics that are promoted once they are copied completely. */
   readonly promote: readonly string[];
   /** The issues that do not prevent a promotion, as `kind:name`. */

@@ -1,10 +1,12 @@
 import { Command, InvalidArgumentError, Option } from "commander";
+import { ALLOW_OPEN_VARIABLE } from "#contract/mirror.ts";
 import { ACCEPTED } from "#contract/mirror-report.ts";
 import { TOPIC_PATTERN } from "#contract/name-patterns.ts";
 import type { Shard } from "../../mirror/settings.ts";
 import { adminCommand, clientCommand, integerIn, once, withOutput } from "../terminal/command-options.ts";
 
 const SHARDS_MAX = 1000;
+const ALLOW_OPEN_HINT = `(env: ${ALLOW_OPEN_VARIABLE}=true)`;
 
 /** Reads `a*,b`, and adds to the values of earlier uses of the option. */
 const patterns = (text: string, before: readonly string[] = []): string[] => [
@@ -83,6 +85,7 @@ const runCommand = (): Command =>
     .option("--to-registry <url>", "copy schemas to this URL of the cluster's registry (default: found automatically)")
     .option("--promote <patterns>", "promote these topics once they are copied completely", topicPatterns)
     .addOption(acceptOption())
+    .option("--allow-open", `add topics although only the source enforces ACLs ${ALLOW_OPEN_HINT}`)
     .option("--shard <i/n>", "copy only this share of the partitions; run all of 0/N to N-1/N (default: 0/1)", shard)
     .option("--rate <MB/s>", "fetch records at this rate at most (default: no limit)", integerIn(1, 100_000))
     .action(async (options) => (await import("./run.ts")).run(options));
@@ -124,6 +127,7 @@ const verifyCommand = (): Command =>
       "--to-registry <url>",
       "compare schemas at this URL of the cluster's registry (default: found automatically)",
     )
+    .option("--allow-open", `accept that only the source enforces ACLs ${ALLOW_OPEN_HINT}`)
     .option("--full", "compare every batch instead of samples")
     .option(
       "--accept <kind:name[:reason]>",

@@ -17,9 +17,10 @@ import { directAccess, endpointOf } from "../client/registry-endpoints.ts";
 import { registrySettingsOf } from "../client/registry-options.ts";
 import { clusterIdAt } from "../client/same-cluster.ts";
 import { exitWith, FAILED } from "../terminal/exit.ts";
+import { allowsOpen, knownProtectionOf, type OpenTargetOptions } from "./open-target.ts";
 import { openSource, type SourceOptions, selectionOf, sourceRegistryOf } from "./source.ts";
 
-interface RunOptions extends ClientOptions, SourceOptions {
+interface RunOptions extends ClientOptions, SourceOptions, OpenTargetOptions {
   readonly toRegistry?: string;
   readonly promote?: readonly string[];
   readonly accept?: readonly string[];
@@ -29,6 +30,7 @@ interface RunOptions extends ClientOptions, SourceOptions {
 
 const settingsOf = (options: RunOptions): MirrorSettings => ({
   ...selectionOf(options),
+  allowsOpen: allowsOpen(options),
   promote: options.promote ?? [],
   accepted: options.accept ?? [],
   shard: options.shard ?? { index: 0, count: 1 },
@@ -79,6 +81,7 @@ export async function run(options: RunOptions): Promise<void> {
     source: new AdminClient(source.access),
     sourceClusterId: source.clusterId,
     target: new AdminClient(target),
+    known: knownProtectionOf(source.access),
     registries,
     clock: nodeClock,
     logger,

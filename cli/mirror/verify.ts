@@ -2,18 +2,18 @@ import { nodeClock } from "#adapters/node-clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { printable } from "#base/printable.ts";
 import { AdminClient } from "../../client/admin/admin-client.ts";
-import { isAwsIam } from "../../client/security.ts";
 import { accepts } from "../../mirror/verify/differences.ts";
 import { verifyMirror } from "../../mirror/verify/verify.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
 import { clusterIdAt } from "../client/same-cluster.ts";
 import { exitWith, FAILED, warn, withCompleteAdvice } from "../terminal/exit.ts";
 import { jsonText, type Output } from "../terminal/table.ts";
+import { allowsOpen, knownProtectionOf, type OpenTargetOptions } from "./open-target.ts";
 import { registriesOf } from "./run.ts";
 import { openSource, type SourceOptions, selectionOf } from "./source.ts";
 import { exitCodeOf, jsonOf, linesOf } from "./verify-report.ts";
 
-interface Options extends ClientOptions, SourceOptions {
+interface Options extends ClientOptions, SourceOptions, OpenTargetOptions {
   readonly output: Output;
   readonly toRegistry?: string;
   readonly accept?: readonly string[];
@@ -24,6 +24,7 @@ interface Options extends ClientOptions, SourceOptions {
 
 /** `tidemark mirror verify`. */
 export async function verify(options: Options): Promise<void> {
+  const settings = { ...selectionOf(options), allowsOpen: allowsOpen(options) };
   const { access: from, clusterId: sourceClusterId } = await openSource(options);
   const to = await brokerAccess(options);
   if ((await clusterIdAt(to)) === sourceClusterId) {
@@ -31,17 +32,19 @@ export async function verify(options: Options): Promise<void> {
   }
   const { accept: accepted = [] } = options;
   const run = { sourceClusterId, isFull: options.full === true };
+  const known = knownProtectionOf(from);
   const compared = await verifyMirror({
     ...run,
     accepted,
-    settings: selectionOf(options),
+    settings,
     source: new AdminClient(from),
     target: new AdminClient(to),
+    known,
     registries: await registriesOf(options, to.security),
     clock: nodeClock,
     timeoutMs: (options.timeout ?? 30) * 1000,
   });
-  const policies = isAwsIam(from.security.sasl) ? ["IAM policies"] : [];
+  const policies = known.sourceUsesIam ? ["IAM policies"] : [];
   const result = { ...compared, notCompared: [...compared.notCompared, ...policies] };
   for (const pattern of accepted) {
     const isUsed = result.differences.some((one) => one.verdict === "accepted" && accepts(pattern, one));

@@ -21,7 +21,7 @@ interface Planned {
 const quoted = (text: string): string => (/^[\w./:,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 /** The user supplies the file that the source's Secret has on Kubernetes. */
-function mirrorCommandOf(spec: MirrorSpec, folder: string): string {
+function mirrorCommandOf(spec: MirrorSpec, { folder, isOpen }: { folder: string; isOpen: boolean }): string {
   const values = {
     data: folder,
     from: spec.source.bootstrapServers.join(),
@@ -36,6 +36,7 @@ function mirrorCommandOf(spec: MirrorSpec, folder: string): string {
     value === undefined ? [] : `--${name} ${quoted(value)}`,
   );
   options.push(...(spec.accept ?? []).map((id) => `--accept ${quoted(id)}`));
+  if (isOpen) options.push("--allow-open");
   return ["tidemark mirror run", ...options, ...(spec.acls === true ? ["--acls"] : [])].join(" ");
 }
 
@@ -46,11 +47,12 @@ export function startWarnings(
 ): string[] {
   const { cluster, passedOver = [], withoutEffect = [] } = resources ?? {};
   const mirror = cluster?.spec.mirror;
+  const isOpen = cluster?.spec.security === "Open";
   const warnings = [
     ...passedOver,
     ...withoutEffect.map((field) =>
       field === "Cluster spec.mirror" && mirror !== undefined
-        ? `${field} is not started here; run: ${mirrorCommandOf(mirror, folder)}`
+        ? `${field} is not started here; run: ${mirrorCommandOf(mirror, { folder, isOpen })}`
         : `${field} has no effect here: it applies only on Kubernetes`,
     ),
   ];

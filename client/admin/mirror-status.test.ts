@@ -22,7 +22,7 @@ function responseOf(led: { partition: number; leaderEpoch: number; sourceHighWat
     closedEnds: [],
     flushMessages: null,
   };
-  return { throttleTimeMs: 0, topics: [topic], promotions: [] };
+  return { throttleTimeMs: 0, topics: [topic], promotions: [], authorization: null };
 }
 
 test("each partition is reported by its newest leader, and an unknown lag is not zero", () => {

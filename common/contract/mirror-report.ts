@@ -20,6 +20,9 @@ export interface MirrorIssue {
   readonly isExpected?: true;
 }
 
+/** The reason of an issue, a difference and a condition: the target does not enforce ACLs, but the source may. */
+export const TARGET_OPEN = "TargetOpen";
+
 /** Offsets that the source deleted before they were copied. */
 export interface MirrorGap {
   readonly topic: string;

@@ -171,3 +171,11 @@ export interface MirrorResponse {
   readonly kind: "alterMirror";
   readonly results: readonly MirrorOutcome[];
 }
+
+/** A broker's authorization. Only with `Enforce` do ACLs restrict every client. */
+export type AuthorizationState = "Enforce" | "Report" | "AnonymousSuperUser" | "None";
+
+/** The same as `--allow-open`. A mirror of 0.7.0 rejects that option, but ignores the variable. */
+export const ALLOW_OPEN_VARIABLE = "TIDEMARK_MIRROR_ALLOW_OPEN";
+/** The operator sets it if all brokers enforce ACLs, which those of 0.7.0 cannot report themselves. */
+export const ENFORCED_VARIABLE = "TIDEMARK_TARGET_ENFORCES_ACLS";

@@ -68,6 +68,11 @@ const acl = (principal: string, changes: Partial<AclRow> = {}): AclRow => ({
 const found = (changes: Partial<Survey>, selection = ALL): string[] =>
   findingsOf(survey(changes), selection).map(({ severity, reason, names }) => [severity, reason, ...names].join(" "));
 
+test("a source needs a target that enforces ACLs, unless it is known to have no authorizer", () => {
+  const needsAcls = (changes: Partial<Survey>): boolean => found(changes).includes("difference TargetOpen");
+  expect([{}, { acls: [] }, { acls: null }, { usesIam: true }].map(needsAcls)).toEqual([false, true, true, true]);
+});
+
 const idle = (isHanging: boolean | null): Partial<Survey> => ({
   idleTransactions: [{ topic: "orders", partition: 1, startOffset: 7, isHanging }],
 });
@@ -184,7 +189,11 @@ test("a User gets no ACLs if one that denies something would be missing", () => 
 });
 
 test("a source with IAM and no ACLs is not taken for an open cluster", () => {
-  expect(found({ usesIam: true })).toEqual(["difference IamPolicies", "unchecked HiddenNames"]);
+  expect(found({ usesIam: true })).toEqual([
+    "difference IamPolicies",
+    "difference TargetOpen",
+    "unchecked HiddenNames",
+  ]);
   const connection = { bootstrapServers: ["kafka:9098"], hasClientConfig: true, registryUrl: null };
   const manifests = manifestsOf(survey({ usesIam: true }), { clusterName: "shop", selection: ALL, ...connection });
   expect(manifests).toMatch(/IAM identities and policies.*serviceAccountAnnotations.*security: Secure/s);

@@ -2,6 +2,7 @@ import { topicConfigKeys } from "#contract/config-keys.ts";
 import { isTrue } from "#contract/config-text.ts";
 import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
 import { MIRRORED_PARTITIONS_MAX } from "#contract/mirror.ts";
+import { TARGET_OPEN } from "#contract/mirror-report.ts";
 import { FIXED_KEYS, isIgnoredSetting } from "#contract/ignored-keys.ts";
 import { unmatchedPatterns } from "#contract/name-patterns.ts";
 import { copiedConfigOf, DESCRIBED_KEYS } from "../metadata/topic-plan.ts";
@@ -191,6 +192,12 @@ function clientFindings(survey: Survey, { copiesAcls }: Selection): Finding[] {
     ...difference("Passwords", "passwords cannot be copied; give each User a passwordSecretRef", users ?? []),
     ...difference("Quotas", "quotas are not copied; set them in Users or with `tidemark quotas`", quotaNames),
     ...when(survey.usesIam, "IamPolicies", "IAM policies are not copied; give each application a User with its access"),
+    ...when(
+      acls !== "disabled" || survey.usesIam,
+      TARGET_OPEN,
+      "the source may restrict access, so the mirror needs a target that enforces ACLs; secure the target, or " +
+        "accept that every client reads the copy with `tidemark mirror run --allow-open`",
+    ),
     ...when(hasAcls && !copiesAcls, "Acls", "ACLs are not copied; add --acls, or declare them in Users"),
     ...when(hasAcls && copiesAcls, "Acls", "super.users and ACLs on the cluster or on * are not copied; use Users"),
     ...when(acls === "disabled" && copiesAcls, "Acls", "the source has no authorizer, so --acls copies nothing"),

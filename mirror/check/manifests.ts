@@ -106,6 +106,8 @@ function clusterOf(survey: Survey, options: ManifestOptions, omitted: string[]):
     omitted.push("the mirror's IAM role: set mirror.serviceAccountAnnotations, or use EKS Pod Identity");
   } else if (isSecure && acls === "disabled")
     omitted.push("permissions: the source has no ACLs; add access to each User");
+  if (!isSecure)
+    omitted.push("security: the default is Secure; add Users, or set security: Open to admit every client");
   omitted.push("listeners, racks and the pods' resources: the Cluster has the defaults");
   const spec = {
     replicas,

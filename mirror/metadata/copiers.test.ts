@@ -51,6 +51,7 @@ class Scene {
     },
     target: {
       call: (work: (kafka: object) => unknown) => work(this.#target),
+      requestFromAll: async () => new Map([[0, { authorization: "Enforce" }]]),
       mirrorAttempts: new AttemptSeries("mirror"),
       cluster: async () => ({ brokers: new Map(), topics: new Map() }),
     },

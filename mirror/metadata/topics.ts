@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { SourceTopic } from "#contract/mirror.ts";
-import type { MirrorIssue } from "#contract/mirror-report.ts";
+import { type MirrorIssue, TARGET_OPEN } from "#contract/mirror-report.ts";
 import { isExclusion } from "#contract/name-patterns.ts";
 import { syncsEachRecord } from "#contract/record-protection.ts";
 import { describeConfigs } from "#protocol/apis/32-describe-configs.ts";
@@ -9,6 +9,7 @@ import { mirrorTopics } from "../../client/admin/mirror-requests.ts";
 import type { MirroredTopic, MirrorStatus } from "../../client/admin/mirror-status.ts";
 import { KafkaError } from "../../client/errors.ts";
 import type { MirrorContext } from "../context.ts";
+import { exposureOf } from "../exposure.ts";
 import { chunksOf, isOwnTopic, type ListedTopic, sourceTopics, targetStatus } from "./clusters.ts";
 import {
   copiedConfigOf,
@@ -133,6 +134,19 @@ export class TopicCopier {
     });
   }
 
+  /** Omits the new topics if their copies would be less protected than the source. Mirrored topics continue. */
+  async #withoutExposed(topics: readonly SourceTopic[], { mirrored, issues }: Round): Promise<readonly SourceTopic[]> {
+    const { settings, sourceClusterId } = this.#context;
+    const { continued = [], added = [] } = Object.groupBy(topics, ({ name }) =>
+      mirrored.get(name)?.mirror?.sourceClusterId === sourceClusterId ? "continued" : "added",
+    );
+    const exposure = added.length === 0 || settings.allowsOpen === true ? null : await exposureOf(this.#context);
+    if (exposure === null) return topics;
+    const message = `${exposure.problem}; ${exposure.remedy}`;
+    for (const { name } of added) issues.push(topicIssue(name, { reason: TARGET_OPEN, message }));
+    return continued;
+  }
+
   async #mirror(changed: readonly SourceTopic[], { mirrored, issues }: Round): Promise<void> {
     const { target, logger } = this.#context;
     const local = await target.call((kafka) => kafka.metadata(changed.map(({ name }) => name)));
@@ -144,12 +158,13 @@ export class TopicCopier {
     }
     const pairOf = ({ name, sourceTopicId, partitionCount }: SourceTopic): string =>
       `${sourceTopicId} ${partitionCount} ${localIds.get(name)}`;
-    const topics = changed.filter((source) => {
+    const wanted = changed.filter((source) => {
       const conflict = this.#conflicts.get(source.name);
       if (conflict?.pair !== pairOf(source)) return true;
       issues.push(conflict.issue);
       return false;
     });
+    const topics = await this.#withoutExposed(wanted, { mirrored, issues });
     if (topics.length === 0) return;
     for (const [index, { errorCode, errorMessage }] of (await mirrorTopics(target, topics)).entries()) {
       const source = topics[index]!;

@@ -4,8 +4,8 @@ import type { MirrorSettings } from "../settings.ts";
 import type { Difference } from "./differences.ts";
 
 export interface VerifyOptions
-  extends Pick<MirrorContext, "source" | "sourceClusterId" | "target" | "registries" | "clock"> {
-  readonly settings: Pick<MirrorSettings, "topics" | "groups" | "copiesAcls">;
+  extends Pick<MirrorContext, "source" | "sourceClusterId" | "target" | "known" | "registries" | "clock"> {
+  readonly settings: Pick<MirrorSettings, "topics" | "groups" | "copiesAcls" | "allowsOpen">;
   /** Compares every batch instead of samples. */
   readonly isFull: boolean;
   /** How long the mirror may take to copy what the source had at the start. */

@@ -5,6 +5,7 @@ import { mirrorReport } from "../../client/admin/mirror-reports.ts";
 import { targetStatus } from "../metadata/clusters.ts";
 import { aclDifferences } from "./acls.ts";
 import { accepts, type Difference, KINDS, type Kind, orUnverified } from "./differences.ts";
+import { exposureDifferences } from "./exposure.ts";
 import { CONFIG_DIFFERS, groupDifferences } from "./groups.ts";
 import { partitionsOf, recordDifferences } from "./records.ts";
 import { schemaDifferences } from "./schemas.ts";
@@ -74,6 +75,7 @@ export async function verifyMirror(options: VerifyOptions): Promise<VerifyResult
     part("group", groupDifferences(verification, pairs)),
     part("schema", schemaDifferences(verification, pairs)),
     part("acl", aclDifferences(verification, pairs)),
+    pairs.length === 0 ? [] : exposureDifferences(verification),
   ]);
   const changed = await part("topic", changedTopics(verification, pairs));
   const changedNames = new Set(changed.map(({ name }) => name));

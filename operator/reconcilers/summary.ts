@@ -80,6 +80,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "SourceConfigInvalid",
   "SourceIsSecured",
   "SourceStillWriting",
+  "TargetOpen",
   "TokensNotTaken",
   "TooFewBrokers",
   "TooManyRights",

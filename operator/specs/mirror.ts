@@ -1,5 +1,6 @@
 import { clientSettings } from "#contract/client-access.ts";
 import { propertiesText } from "#contract/client-properties.ts";
+import { ALLOW_OPEN_VARIABLE, ENFORCED_VARIABLE } from "#contract/mirror.ts";
 import type { KubernetesObject, ObjectMeta } from "../ports/kubernetes.ts";
 import type { MirrorSpec } from "../resources/mirror.ts";
 import { httpApiPortOf, type Listener } from "./broker-json.ts";
@@ -37,6 +38,8 @@ export interface DesiredMirror {
   readonly password: string | null;
   /** The CA certificates of the brokers; null where the system's apply. */
   readonly authorities: string | null;
+  /** Whether the spec and every running broker apply ACLs to every client. */
+  readonly enforcesAcls: boolean;
   /** The Secrets that the spec names. */
   readonly sourceSecret: KubernetesObject | null;
   readonly registrySecret: KubernetesObject | null;
@@ -138,6 +141,12 @@ function optionsOf(desired: DesiredMirror): string[] {
   return [...options, ...(copiesAcls ? ["--acls"] : [])].map((option) => option.replaceAll("$", () => "$$"));
 }
 
+/** Only `security: Open` in the spec allows an open copy. A level that the operator chose or recorded does not. */
+const protectionVariablesOf = ({ cluster, enforcesAcls }: DesiredMirror): { name: string; value: string }[] => [
+  ...(cluster.spec.security === "Open" ? [{ name: ALLOW_OPEN_VARIABLE, value: "true" }] : []),
+  ...(enforcesAcls ? [{ name: ENFORCED_VARIABLE, value: "true" }] : []),
+];
+
 /**
  * Changes with everything that the process reads at its start. It covers the versions of the named Secrets, not their
  * contents, so that it cannot confirm a guessed password.
@@ -146,7 +155,8 @@ export function mirrorHashOf(desired: DesiredMirror): string {
   const secrets = [desired.sourceSecret, desired.registrySecret].map((secret) => secret?.metadata.resourceVersion);
   // A cloud's webhook reads the ServiceAccount's annotations only when a pod is created.
   const identity = Object.entries(desired.spec.serviceAccountAnnotations ?? {});
-  return hashOf([optionsOf(desired), desired.spec.shards ?? 1, targetPropertiesOf(desired), secrets, ...identity]);
+  const options = [...optionsOf(desired), ...protectionVariablesOf(desired)];
+  return hashOf([options, desired.spec.shards ?? 1, targetPropertiesOf(desired), secrets, ...identity]);
 }
 
 export interface ShardOptions {
@@ -175,7 +185,7 @@ export function mirrorDeploymentOf(
     // The source's client.properties names the other keys of its Secret by relative paths.
     workingDir: source.secretName ? SOURCE_DIRECTORY : "/app",
     // It must not name other files, such as the password for the target.
-    env: [{ name: "TIDEMARK_SOURCE_DIRECTORY", value: SOURCE_DIRECTORY }],
+    env: [{ name: "TIDEMARK_SOURCE_DIRECTORY", value: SOURCE_DIRECTORY }, ...protectionVariablesOf(desired)],
     resources,
     // The condition quotes the error with which the process exits.
     terminationMessagePolicy: "FallbackToLogsOnError",

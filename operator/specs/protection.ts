@@ -97,6 +97,10 @@ export const accessRulesAt = (configMap: KubernetesObject | null, configHash: st
 export const isEnforced = ({ ports, authorization }: Protection, name: ProtectionName): boolean =>
   name === "authorization" ? authorization === "Enforce" : ports.every((port) => port[name]);
 
+/** Whether ACLs apply also to clients that do not authenticate. */
+export const restrictsEveryClient = ({ authorization, isAnonymousSuperUser }: Protection): boolean =>
+  authorization === "Enforce" && !isAnonymousSuperUser;
+
 export interface LostProtection {
   readonly name: ProtectionName;
   /** Null for authorization, which applies to the whole cluster. */

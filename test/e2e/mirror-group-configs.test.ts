@@ -45,7 +45,7 @@ function grant(operation: AclRow["operation"], resourceType: AclRow["resourceTyp
 }
 
 beforeAll(async () => {
-  await Promise.all([source.open("--secure"), target.open()]);
+  await Promise.all([source.open("--secure"), target.open("--secure")]);
   await requestTopic(source.admin, { name: "orders", partitions: 1, replicationFactor: 1, configs: {} });
   await Promise.all([source.produce("orders", linesOf(10)), untilCoordinatorIsReady(source.admin, "plain")]);
   writeFileSync(inSource("reader.password"), "only-reads-here");

@@ -1,6 +1,7 @@
+import { EVERY_NAME } from "#contract/acls.ts";
 import { MIRRORED_SYNC_FEATURE } from "#contract/features.ts";
 import { sourceConfigOf } from "#contract/kept-config.ts";
-import { type TopicMirror, withShownFailure } from "#contract/mirror.ts";
+import { type AuthorizationState, type TopicMirror, withShownFailure } from "#contract/mirror.ts";
 import { FLUSH_MESSAGES_KEY } from "#contract/record-protection.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import {
@@ -9,6 +10,7 @@ import {
   describeMirror,
 } from "#protocol/apis/32052-describe-mirror.ts";
 import type { BrokerContext } from "../../context/context.ts";
+import { ANONYMOUS, Client } from "../../security/access-control.ts";
 import { type Call, handler } from "../handler.ts";
 import { visibleMirror } from "./visible-issues.ts";
 
@@ -46,7 +48,17 @@ function describe(request: DescribeMirrorRequest, call: Call<DescribeMirrorRespo
       flushMessages: copiesSync ? (row.config[FLUSH_MESSAGES_KEY] ?? "") : null,
     })),
     promotions: promotions.map((row) => JSON.stringify(row)),
+    authorization: authorizationOf(broker),
   });
+}
+
+function authorizationOf({ access }: BrokerContext): AuthorizationState {
+  if (access === null) return "None";
+  if (!access.isEnforced) return "Report";
+  const { rights } = new Client(access, { principal: ANONYMOUS, host: "" });
+  // Only a superuser is allowed anything without an ACL.
+  const { isAllowed, rule } = rights.verdict("READ", "TOPIC", EVERY_NAME);
+  return isAllowed && rule === null ? "AnonymousSuperUser" : "Enforce";
 }
 
 function ledPartitionsOf({ image, replicas }: BrokerContext, { topicId }: TopicRow): LedPartition[] {

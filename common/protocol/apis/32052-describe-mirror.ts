@@ -47,6 +47,8 @@ const response = {
   }),
   /** Each is a `PromotionRow`. Its topic may have been deleted. */
   promotions: array(string),
+  /** This broker's `AuthorizationState`. Null from a broker of 0.7.0. */
+  authorization: string.nullable().default(null).tagged(0),
 };
 
 export type DescribeMirrorRequest = Infer<typeof request>;

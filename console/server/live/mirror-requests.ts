@@ -13,7 +13,7 @@ import type { TrackedTopics } from "./tracked-topic.ts";
 type Response = Infer<typeof describeMirror.response>;
 
 const SHOWN_ISSUES_MAX = 50;
-const NO_MIRRORS: Response = { throttleTimeMs: 0, topics: [], promotions: [] };
+const NO_MIRRORS: Response = { throttleTimeMs: 0, topics: [], promotions: [], authorization: null };
 
 export const readMirrors = async (broker: Connection): Promise<Response> =>
   broker.supports(describeMirror) ? broker.send(describeMirror, { topics: null }) : NO_MIRRORS;

@@ -1,6 +1,6 @@
 import { printable } from "#base/printable.ts";
 import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
-import { isSevere, issueId, issueText, REPORT_CAVEATS } from "#contract/mirror-report.ts";
+import { isSevere, issueId, issueText, REPORT_CAVEATS, TARGET_OPEN } from "#contract/mirror-report.ts";
 import { listNames, type MirrorOverview } from "../../../ports/cluster-overview.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { protectionOf } from "../../../specs/protection.ts";
@@ -111,7 +111,13 @@ function failuresOf({ failed, firstFailure, isRecoverable }: MirrorOverview): st
   return `Mirroring has failed for ${listNames(failed)}. ${first} ${next}`;
 }
 
+const isTargetOpen = ({ report }: MirrorOverview): boolean =>
+  report.issues.some(({ reason }) => reason === TARGET_OPEN);
+
 function nothingMirrored(facts: MirrorFacts): ConditionState {
+  if (isTargetOpen(facts.topics)) {
+    return followedBy(condition("False", TARGET_OPEN, "No topic is mirrored."), notesOf(facts));
+  }
   if ((facts.processes?.runningMs ?? 0) < SILENCE_MS) return STARTING;
   const sentences = [...notesOf(facts), `See ${logsCommandOf(facts.cluster)}`];
   return followedBy(condition("False", "NoMatchingTopics", "No topic is mirrored."), sentences);
@@ -123,6 +129,7 @@ function notesOf({ topics }: MirrorFacts): string[] {
   const notes = [
     ...issueNotesOf(topics),
     unmatched.length > 0 &&
+      !isTargetOpen(topics) &&
       `Nothing is mirrored for ${unmatched.join(", ")}; correct spec.mirror.topics, or allow the source's user to ` +
         "describe and read these topics.",
     unmatchedPromote.length > 0 && `No mirrored topic matches ${unmatchedPromote.join(", ")} in spec.mirror.promote.`,

@@ -80,6 +80,7 @@ describe("spec.mirror", () => {
     expect(secretText(world.kubernetes.see("Secret", "shop-mirror"), "client.properties")).toMatch(/SASL_SSL/);
     expect(shardOf(world, 1)?.template.spec?.containers[0]?.env).toEqual([
       { name: "TIDEMARK_SOURCE_DIRECTORY", value: "/etc/tidemark-source" },
+      { name: "TIDEMARK_TARGET_ENFORCES_ACLS", value: "true" },
     ]);
     world.edit({ mirror: MIRROR });
     await world.pass();
@@ -92,6 +93,30 @@ describe("spec.mirror", () => {
     expect(world.kubernetes.see("Service", "shop-mirror")).toBeNull();
     expect(world.control.security().users.has("system:mirror")).toBe(false);
     expect(changes(world).filter((write) => !write.includes("shop-mirror"))).toEqual([]);
+  });
+
+  test.each<[Partial<ClusterSpec>, string[]]>([
+    [{}, []],
+    [{ security: "Open" }, ["TIDEMARK_MIRROR_ALLOW_OPEN"]],
+    [{ security: "Secure", authorization: { mode: "Report" } }, []],
+    [{ security: "Secure", authorization: { superUsers: ["User:ANONYMOUS"] } }, []],
+  ])("may add protected topics without ACLs only if the spec says Open: %j", async (spec, variables) => {
+    const world = new World();
+    putSecret(world);
+    await world.start({ replicas: 1, mirror: MIRROR, ...spec });
+    const { env = [] } = shardOf(world)!.template.spec!.containers[0]!;
+    expect(env.slice(1).map(({ name }) => name)).toEqual(variables);
+    // A mirror of 0.7.0 would reject the option.
+    expect(argsOf(world)).not.toContain("--allow-open");
+  });
+
+  test("says why it adds no topic to an open Cluster", async () => {
+    const world = await started();
+    const issues = [{ kind: "topic", name: "orders", reason: "TargetOpen", message: "secure it" }] as const;
+    world.control.mirrorReport = { state: "current", ageMs: 0, issues, omittedCount: 0 };
+    await world.pass(POLL_MS);
+    expect(mirroring(world)).toBe("False TargetOpen: No topic is mirrored. topic:orders (TargetOpen): secure it.");
+    expect(world.condition("Stalled")?.status).toBe("True");
   });
 
   test("annotates its ServiceAccount, and restarts only the mirror when the role changes", async () => {

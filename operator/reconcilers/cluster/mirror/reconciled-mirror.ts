@@ -23,6 +23,7 @@ import {
 } from "../../../specs/mirror.ts";
 import { mirrorAclsOf, mirrorListenerOf } from "../../../specs/mirror-settings.ts";
 import { CONFIG_HASH_ANNOTATION, namesOf } from "../../../specs/naming.ts";
+import { protectionOf, restrictsEveryClient } from "../../../specs/protection.ts";
 import { textIn } from "../../../specs/user-secret.ts";
 import type { Caches } from "../../caches.ts";
 import { type ConditionState, condition, conditionOf, NOT_DECIDING } from "../../conditions.ts";
@@ -32,6 +33,7 @@ import { ComponentReader, problemOf } from "../components/component-reader.ts";
 import { ComponentUser } from "../components/component-user.ts";
 import { ComponentWriter, deletion, isApplied, type Pass } from "../components/component-writer.ts";
 import type { ClusterObserved } from "../observation/cluster-observed.ts";
+import { type RunningBrokers, runningProtectionOf } from "../security/running-protection.ts";
 import { notRunning, type Processes, processesOf, STARTING } from "./mirror-pods.ts";
 import { mirroringOf } from "./mirror-status.ts";
 
@@ -123,6 +125,7 @@ export class ReconciledMirror {
       listener,
       password,
       authorities: dataOf(trust)["ca.crt"] ?? null,
+      enforcesAcls: enforcesAcls(served, observed),
       ...secrets,
     };
     const failure = await this.#apply(desired, names, { observed, control, found });
@@ -229,6 +232,12 @@ export class ReconciledMirror {
     const deployments = [...found.values()].filter(({ kind }) => kind === "Deployment");
     return processesOf(desired.cluster, { deployments, pods }, nowMs);
   }
+}
+
+function enforcesAcls(served: ClusterResource, brokers: RunningBrokers): boolean {
+  const { groups, template } = runningProtectionOf(brokers);
+  const all = [protectionOf(served), template, ...groups.map(({ protection }) => protection)];
+  return all.every((one) => one !== null && restrictsEveryClient(one));
 }
 
 const hasProperties = (secret: KubernetesObject): boolean => textIn(secret, PROPERTIES_KEY) !== null;

@@ -1,4 +1,4 @@
-import { isEnforced, PROTECTIONS, type Protection, portText } from "../../../specs/protection.ts";
+import { isEnforced, PROTECTIONS, type Protection, portText, restrictsEveryClient } from "../../../specs/protection.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 import type { RunningProtection } from "../security/running-protection.ts";
 
@@ -43,7 +43,7 @@ function gapsOf(protections: readonly Protection[]): { reason: string; message: 
   };
   const [plaintext, anonymous] = [lacking("tls"), lacking("authentication")];
   const modes = new Set(protections.map(({ authorization }) => authorization));
-  const isLimited = protections.every((one) => one.authorization === "Enforce" && !one.isAnonymousSuperUser);
+  const isLimited = protections.every(restrictsEveryClient);
   const ofAnonymous = isLimited
     ? `Without authentication: ${anonymous}. ACLs are enforced there: clients are denied everything that no ACL ` +
       "allows User:ANONYMOUS."

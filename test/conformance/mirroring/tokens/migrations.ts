@@ -99,7 +99,8 @@ async function migrate({ server, cluster, agent }: World, { topic, file, disturb
     outputOf(new Run([...args, "--bootstrap", server.address("PLAINTEXT")], { input: "a\nb\n" }));
   const start = (...args: string[]): Run =>
     new Run(["mirror", ...args, "--from-config", file, "--topics", topic], { env: agent.env });
-  const target = ["--bootstrap", cluster.bootstrap];
+  // The target is open, but a source with IAM counts as protected.
+  const target = ["--bootstrap", cluster.bootstrap, "--allow-open"];
   const verify = (): Promise<string> => outputOf(start("verify", "--full", "--timeout", "120", ...target));
   await inSource("topics", "create", topic);
   await inSource("produce", topic);
