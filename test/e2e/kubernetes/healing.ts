@@ -18,7 +18,7 @@ export async function withHealingCluster(
   const { kube } = context;
   await kube.makeNamespace(cluster.namespace);
   const config = { "replica.reassign.after.ms": DELAY_MS };
-  await kube.apply(customResource("Cluster", cluster, { ...spec, config }));
+  await kube.apply(customResource("Cluster", cluster, { ...spec, security: "Open", config }));
   try {
     await kube.condition("Cluster", cluster, { type: "Reconciled" });
     await context.makeTopic(TOPIC, cluster);

@@ -30,6 +30,7 @@ async function makeCluster(kube: Kube): Promise<void> {
   await kube.apply(
     customResource("Cluster", CLUSTER, {
       replicas: 3,
+      security: "Open",
       storage: { size: "1Gi", deletionPolicy: "Delete" },
       rack: { topologyKey: "topology.kubernetes.io/zone" },
     }),
@@ -74,6 +75,7 @@ async function removeEarlier(kube: Kube): Promise<void> {
     "shared",
     "team",
     "tiered",
+    "upgraded",
     "with-console",
   ];
   for (const name of names) {

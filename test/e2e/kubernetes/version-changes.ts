@@ -53,6 +53,8 @@ export interface Step {
   readonly told: string;
   readonly args: readonly string[];
   readonly tag: string;
+  /** Runs when they do. */
+  readonly after?: () => Promise<void>;
 }
 
 export const WAIT = ["--wait", "--timeout=120s"];
@@ -79,6 +81,7 @@ export async function changeVersions(context: Context, steps: readonly Step[]): 
         const started = performance.now();
         await context.helm(step.args);
         await rolledTo(context, { topic, tag: step.tag }, watched);
+        await step.after?.();
         told.push(`${step.told} in ${((performance.now() - started) / 1000).toFixed(0)} s`);
       }
     } finally {

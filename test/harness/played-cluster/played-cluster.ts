@@ -76,7 +76,8 @@ export class PlayedCluster {
   /** Applies the Cluster; resolves when all of its brokers are registered. */
   static async start(plane: Venue, shape: ClusterShape): Promise<PlayedCluster> {
     const { namespace, name, brokers: replicas, config = {} } = shape;
-    const body = customResource("Cluster", { name }, { replicas, config, storage: { size: "1Gi" }, ...shape.spec });
+    const spec = { replicas, security: "Open", config, storage: { size: "1Gi" }, ...shape.spec };
+    const body = customResource("Cluster", { name }, spec);
     await call(plane, { method: "POST", path: `/apis/tidemark.dev/v1alpha1/namespaces/${namespace}/clusters`, body });
     const secret = async (secretName: string): Promise<KubernetesObject> => {
       const path = `/api/v1/namespaces/${namespace}/secrets/${secretName}`;

@@ -14,7 +14,11 @@ export async function run(context: Context): Promise<string> {
   const doomed = { namespace: NAMESPACE, name: "doomed" };
   await kube.makeNamespace(NAMESPACE);
   await kube.apply(
-    customResource("Cluster", doomed, { replicas: 3, storage: { size: "1Gi", deletionPolicy: "Delete" } }),
+    customResource("Cluster", doomed, {
+      replicas: 3,
+      security: "Open",
+      storage: { size: "1Gi", deletionPolicy: "Delete" },
+    }),
   );
   await kube.condition("Cluster", doomed, { type: "Ready" });
   await context.makeTopic("doomed", doomed);

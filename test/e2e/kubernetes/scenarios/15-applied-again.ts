@@ -13,6 +13,7 @@ const READER = "reader";
 const cluster: Place = { namespace: NAMESPACE, name: "kept" };
 const resource = customResource("Cluster", cluster, {
   replicas: 3,
+  security: "Open",
   storage: { size: "1Gi", deletionPolicy: "Retain" },
 });
 /** The Topic says so as examples/quickstart.yaml does. */

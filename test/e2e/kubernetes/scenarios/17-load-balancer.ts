@@ -20,6 +20,7 @@ export async function run(context: Context): Promise<string> {
     await kube.apply(
       customResource("Cluster", cluster, {
         replicas: 3,
+        security: "Open",
         storage: { ephemeral: true },
         listeners: [
           { name: "internal", port: 9092 },

@@ -49,7 +49,11 @@ export async function run(context: Context): Promise<string> {
   await kube.makeNamespace(NAMESPACE);
   try {
     await kube.apply(
-      customResource("Cluster", cluster, { replicas: 3, storage: { size: "1Gi", deletionPolicy: "Delete" } }),
+      customResource("Cluster", cluster, {
+        replicas: 3,
+        security: "Open",
+        storage: { size: "1Gi", deletionPolicy: "Delete" },
+      }),
     );
     await kube.condition("Cluster", cluster, { type: "Ready" });
     const first = await context.write(cluster, "first");

@@ -90,7 +90,7 @@ async function opensWhenStopped(context: Context, written: Written, installed: S
   await kube.kubectl(["--namespace", namespace, "delete", "--timeout=60s", `cluster/${CLUSTER.name}`]);
   await podCountIs(0);
   await changeOperator(context, installed);
-  await kube.apply(resource);
+  await kube.apply({ ...resource, spec: { ...resource.spec, security: "Open" } });
   await podCountIs(BROKERS);
   await killContainer(await kube.activeOperator(context.operatorNamespace));
   await kube.condition("Cluster", CLUSTER, { type: "Ready", limitMs: 180_000 });

@@ -78,7 +78,7 @@ export async function run(context: Context): Promise<string> {
   await kube.makeNamespace(cluster.namespace);
   // Data that goes with its pod lets a pod change its node.
   const place = { storage: { ephemeral: true }, rack: { topologyKey: "topology.kubernetes.io/zone" } };
-  const spec = { replicas: 4, brokersPerNode: 2, ...place };
+  const spec = { replicas: 4, security: "Open", brokersPerNode: 2, ...place };
   await kube.apply(customResource("Cluster", cluster, spec));
   try {
     await context.makeTopic(TOPIC, cluster, { replicationFactor: 2, config: { "min.insync.replicas": "1" } });

@@ -51,6 +51,7 @@ async function makeAll(kube: Kube): Promise<void> {
   await kube.apply(
     customResource("Cluster", CLUSTER, {
       replicas: 1,
+      security: "Open",
       storage: { ephemeral: true },
       listeners: [
         { port: 9092, authentication: { serviceAccounts: {} } },

@@ -51,7 +51,7 @@ async function venueOf({ kube, operatorNamespace: namespace }: Context): Promise
 
 async function makeReal({ kube, cluster }: Context): Promise<readonly Place[]> {
   const made = Array.from({ length: REAL - 1 }, (_, number) => ({ namespace: NAMESPACE, name: `real-${number}` }));
-  const spec = { replicas: 3, storage: { size: "1Gi", deletionPolicy: "Delete" } };
+  const spec = { replicas: 3, security: "Open", storage: { size: "1Gi", deletionPolicy: "Delete" } };
   await kube.apply(...made.map((metadata) => customResource("Cluster", metadata, spec)));
   for (const place of made) await kube.condition("Cluster", place, { type: "Ready" });
   return [cluster, ...made];

@@ -105,8 +105,8 @@ export async function run(context: Context): Promise<string> {
   const { kube, cluster: main } = context;
   const [operator] = await kube.operatorPods(context.operatorNamespace);
   const current = { chart, tag: operator?.spec?.containers[0]?.image?.split(":").at(-1) ?? "" };
-  const upgrade = (to: typeof current): Promise<string> => {
-    const values = ["--reset-values", "--set", [`image.tag=${to.tag}`, ...CHART_VALUES].join()];
+  const upgrade = (to: typeof current, ...more: string[]): Promise<string> => {
+    const values = ["--reset-values", "--set", [`image.tag=${to.tag}`, ...CHART_VALUES, ...more].join()];
     return context.helm(["upgrade", context.release, to.chart, ...values, ...WAIT]);
   };
   // The Cluster of the other scenarios would be rolled four times.
@@ -119,7 +119,8 @@ export async function run(context: Context): Promise<string> {
   try {
     await pauseMain("true");
     await upgrade(earlier);
-    await upgrade(current);
+    // A pruned spec falls back to the level that the Cluster was created with.
+    await upgrade(current, "clusterSecurity=Open");
     await kube.makeNamespace(CLUSTER.namespace);
     await applyCluster(context, {});
     await kube.condition("Cluster", CLUSTER, { type: "Reconciled" });

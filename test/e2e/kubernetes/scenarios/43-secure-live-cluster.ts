@@ -179,7 +179,7 @@ export async function run(context: Context): Promise<string> {
     void counts.push(await serving(client, act));
   await kube.makeNamespace(namespace);
   try {
-    await reconcile(context, {});
+    await reconcile(context, { security: "Open" });
     await context.makeTopic(TOPIC, CLUSTER);
     await giveCertificate(context, old);
     // docs/how-to/security.md, "Securing a live cluster", steps 1 and 2.

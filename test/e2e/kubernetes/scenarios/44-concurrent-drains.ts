@@ -52,7 +52,7 @@ export async function run(context: Context): Promise<string> {
   await kube.makeNamespace(cluster.namespace);
   const storage = { size: "1Gi", deletionPolicy: "Delete" };
   // The other scenarios sync by default. A clean stop must lose nothing without that.
-  const spec = { replicas: BROKERS, brokersPerNode: BROKERS_PER_NODE, storage, config: UNSYNCED };
+  const spec = { replicas: BROKERS, security: "Open", brokersPerNode: BROKERS_PER_NODE, storage, config: UNSYNCED };
   await kube.apply(customResource("Cluster", cluster, spec));
   try {
     await kube.condition("Cluster", cluster, { type: "Reconciled", limitMs: 240_000 });

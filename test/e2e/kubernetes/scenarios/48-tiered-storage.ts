@@ -59,6 +59,7 @@ async function start(context: Context, endpoint: string): Promise<void> {
   await setSecretKey(kube, "wrong");
   const spec = {
     replicas: 3,
+    security: "Open",
     storage: { size: `${VOLUME_BYTES / MEBIBYTE}Mi`, deletionPolicy: "Delete" },
     objectStore: { endpoint, bucket: BUCKET, forcePathStyle: true, credentials: { secretName: "s3" } },
     config: { "log.retention.check.interval.ms": 1000, "remote.log.manager.task.interval.ms": 1000 },

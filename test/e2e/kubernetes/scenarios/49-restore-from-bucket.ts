@@ -166,12 +166,10 @@ async function resumeRetention(kube: Kube, cluster: Place): Promise<void> {
   await kube.condition("Cluster", cluster, { type: "RetentionPaused", status: "False" });
 }
 
-/** Another namespace, name and number of brokers, without saved Secrets or a store, and at first without `security`. */
+/** Another namespace, name and number of brokers, without saved Secrets or a store, and Secure only by default. */
 async function restoreCopy(context: Context, restore: object, before: Clients): Promise<void> {
   const { kube } = context;
   await kube.apply(...manifestOf(COPY, { replicas: 1, restore }));
-  await kube.condition("Cluster", COPY, { type: "Ready", status: "False", reason: "SourceIsSecured" });
-  await context.patch(`tmc/${COPY.name}`, COPY.namespace, { spec: { security: "Secure" } });
   await allReady(kube, COPY);
   const clients = await clientsOf(kube, COPY);
   if (clients.appPassword === before.appPassword) throw new Error("the User has its old password without its Secret");

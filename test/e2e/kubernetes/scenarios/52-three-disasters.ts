@@ -21,6 +21,7 @@ function manifestsOf(endpoint: string): object[] {
   const apiVersion = `${GROUP}/${VERSION}`;
   const spec = {
     replicas: 3,
+    security: "Open",
     storage: { size: "1Gi" },
     resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "512Mi" } },
     config: { "group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 1 },

@@ -127,7 +127,12 @@ async function publicServices({ kube }: Context): Promise<string[]> {
 
 /** Changes the listener of a one-broker Cluster, and waits until its two Services have followed. */
 async function setListener(context: Context, fields: object, expected: string): Promise<void> {
-  const spec = { replicas: 1, storage: { ephemeral: true }, listeners: [{ name: "cloud", port: 9094, ...fields }] };
+  const spec = {
+    replicas: 1,
+    security: "Open",
+    storage: { ephemeral: true },
+    listeners: [{ name: "cloud", port: 9094, ...fields }],
+  };
   await context.kube.apply(customResource("Cluster", BALANCED, spec));
   await context.kube.condition("Cluster", BALANCED, { type: "Reconciled" });
   const isApplied = async (): Promise<boolean> => (await publicServices(context)).join() === `${expected},${expected}`;

@@ -10,7 +10,7 @@ import { claimsOf, countDeletions, killOperator, PATIENTLY, reported } from "../
 export const name = "change the StorageClass and halve the size, without a spare node";
 
 const cluster = { namespace: "new-class", name: "three" };
-const spec = { replicas: 3, storage: { size: "2Gi" }, rack: { topologyKey: ZONE_LABEL } };
+const spec = { replicas: 3, security: "Open", storage: { size: "2Gi" }, rack: { topologyKey: ZONE_LABEL } };
 const TOPIC = "orders";
 const PARTITIONS = 3;
 const UNREPLICATED = { partitions: PARTITIONS, replicationFactor: 1, config: {} };

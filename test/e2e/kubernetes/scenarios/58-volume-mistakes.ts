@@ -8,7 +8,7 @@ import { claimsOf, PATIENTLY, reported, switchResizer } from "../volumes.ts";
 export const name = "rescue the volume of a deleted PVC, and correct a size that is too large";
 
 const cluster = { namespace: "rescued", name: "one" };
-const spec = { replicas: 1, storage: { size: "1Gi" } };
+const spec = { replicas: 1, security: "Open", storage: { size: "1Gi" } };
 const UNREPLICATED = { partitions: 1, replicationFactor: 1, config: {} };
 const CLUSTER = `cluster/${cluster.name}`;
 const POD = `${cluster.name}-broker-0`;

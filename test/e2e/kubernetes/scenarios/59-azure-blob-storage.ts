@@ -24,6 +24,7 @@ async function apply(kube: Kube, { endpoint, key }: Azure, more: object = {}): P
   const credentials = { secretName: "azure" };
   const spec = {
     replicas: 3,
+    security: "Open",
     storage: { size: "1Gi", deletionPolicy: "Delete" },
     resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "512Mi" } },
     config: { "group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 1 },

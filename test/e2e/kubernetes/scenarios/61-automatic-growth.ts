@@ -58,7 +58,7 @@ export async function run(context: Context): Promise<string> {
   const { kube } = context;
   await kube.makeNamespace(cluster.namespace);
   try {
-    const spec = { replicas: 3, storage };
+    const spec = { replicas: 3, security: "Open", storage };
     await kube.apply(customResource("Cluster", cluster, spec));
     await reported(context, cluster, { type: "Reconciled" });
     await context.makeTopic(TOPIC, cluster, { partitions: 1 });
