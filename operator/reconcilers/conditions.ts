@@ -4,6 +4,7 @@ import type { Problem } from "#contract/backup.ts";
 import type { ObjectName } from "../ports/kubernetes.ts";
 import { type Condition, SUMMARY_CONDITIONS } from "../resources/conditions.ts";
 import type { ClusterResource } from "../specs/custom-resources.ts";
+import type { ListenerAccess } from "../specs/listener-access.ts";
 
 /** A condition without its type, generation and transition time. */
 export interface ConditionState {
@@ -31,6 +32,10 @@ export const conditionOf = <Type extends string>({ status }: Conditioned, type: 
  */
 export const hasBeenReady = (cluster: ClusterResource): boolean =>
   cluster.status?.["initialized"] === true || conditionOf(cluster, "Ready")?.status === "True";
+
+/** Clients read their settings once, so a Secret waits for the CA. A serving Cluster without one has a public CA. */
+export const awaitsCaCertificate = (cluster: ClusterResource, access: ListenerAccess): boolean =>
+  access.securityProtocol.endsWith("SSL") && access.authorities === null && !hasBeenReady(cluster);
 
 /** The API server rejects longer messages. */
 const MESSAGE_LENGTH_MAX = 1024;

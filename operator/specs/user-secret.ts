@@ -43,14 +43,18 @@ export const userSecretOf = (user: UserResource, files: Texts): KubernetesObject
   stringData: files,
 });
 
+/** The JSON merge patch of `data` that gives a Secret these client files, and removes all others. */
+export function clientFileChanges(secret: KubernetesObject, files: Texts): Record<string, string | null> {
+  const wanted = Object.fromEntries(Object.entries(files).map(([name, text]) => [name, base64(text)]));
+  return changesOf(dataOf(secret), wanted, BINDING_FILES);
+}
+
 /** As a JSON merge patch, what has to change in the Secret that is there; null when nothing has. */
 export function userSecretPatch(secret: KubernetesObject, user: UserResource, files: Texts): object | null {
-  const data = dataOf(secret);
-  const wanted = Object.fromEntries(Object.entries(files).map(([name, text]) => [name, base64(text)]));
   const { labels, annotations } = metadataOf(user);
   const before = askedBefore(secret);
   const changes = {
-    data: changesOf(data, wanted, BINDING_FILES),
+    data: clientFileChanges(secret, files),
     labels: changesOf(secret.metadata.labels ?? {}, labels, before.labels),
     annotations: changesOf(secret.metadata.annotations ?? {}, annotations, before.annotations),
   };

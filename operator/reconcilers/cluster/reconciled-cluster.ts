@@ -19,6 +19,7 @@ import { ActionRunner } from "./actions/action-runner.ts";
 import type { Action } from "./actions/actions.ts";
 import { ApplyMemory } from "./actions/apply-memory.ts";
 import { AccountKeys } from "./security/account-keys.ts";
+import { writeAdminClientFiles } from "./security/admin-client-files.ts";
 import { ensureAdminUser, type VerifiedPassword } from "./security/admin-user.ts";
 import { GroupAclsNotice, superUsersWarningOf } from "./security/group-acls.ts";
 import { apiSourcesWarning, assumedSecurityWarning, noAuthenticationWarning } from "./security/level-warnings.ts";
@@ -216,7 +217,7 @@ export class ReconciledCluster {
       this.#answer(cluster, "PrefixConflict", observed.status?.backup?.conflict?.message ?? null);
       hasFailed = (await this.#runner.run(possible(actions, unread), observed, control)) || hasFailed;
       if (this.#runner.rebalanceLeft === 0) this.#balancedLayout = facts.scale.layout ?? this.#balancedLayout;
-      hasFailed = (isLevelKnown && (await this.#ensureAdminUser(observed, control))) || hasFailed;
+      hasFailed = (isLevelKnown && (await this.#ensureAdminUser(observed, control, latest))) || hasFailed;
     }
     const consoleStatus = await this.#console.reconcile(observed, facts.served, control);
     const mirroring = await this.#mirror.reconcile(observed, facts.served, control);
@@ -293,7 +294,11 @@ export class ReconciledCluster {
   }
 
   /** Creates the admin user of a cluster with authentication. @returns true when that failed. */
-  async #ensureAdminUser({ cluster, status }: ClusterObserved, control: ClusterControl): Promise<boolean> {
+  async #ensureAdminUser(
+    { cluster, status, hold }: ClusterObserved,
+    control: ClusterControl,
+    applied: ClusterResource,
+  ): Promise<boolean> {
     if (status?.condition !== "active") return false;
     const name = { ...objectNameOf(cluster), name: namesOf(cluster.metadata.name).adminSecret };
     const secret = hasUsers(cluster) ? this.#caches.get("Secret", name) : null;
@@ -305,6 +310,11 @@ export class ReconciledCluster {
     });
     if (outcome.kind === "done") this.#adminPassword = outcome.verified;
     this.#answer(cluster, "AdminUserMissing", outcome.kind === "failed" ? outcome.message : null);
+    // During a hold, the spec does not describe the running listeners.
+    if (outcome.kind === "done" && outcome.secret !== undefined && hold.conditionState === null) {
+      const options = { kubernetes: this.#ports.kubernetes, caches: this.#caches, secret: outcome.secret };
+      this.#answer(cluster, "AdminSecretNotUpdated", await writeAdminClientFiles(applied, options));
+    }
     return outcome.kind === "failed";
   }
 

@@ -15,7 +15,7 @@ import {
   type ReferenceBlocker,
   referenceBlocker,
 } from "../cluster-reference.ts";
-import { hasBeenReady } from "../conditions.ts";
+import { awaitsCaCertificate } from "../conditions.ts";
 import { holderOf } from "../ownership.ts";
 import { limitsOf } from "../tenant-limits.ts";
 import { grantedPermissions } from "./user-grants.ts";
@@ -176,9 +176,7 @@ function listenerBlocker(
     const message = `Cluster ${name} has no listener ${listener}. Its listeners are: ${names.join(", ")}.`;
     return { reason: "ListenerNotFound", message };
   }
-  // Clients read their settings once, so wait for the CA. A serving Cluster without one uses a public CA.
-  const isUnsigned = access.securityProtocol.endsWith("SSL") && access.authorities === null;
-  if (isUnsigned && !hasBeenReady(cluster)) {
+  if (awaitsCaCertificate(cluster, access)) {
     return {
       reason: "WaitingForCertificate",
       message: `Cluster ${name} has not published the CA certificate for its clients yet.`,

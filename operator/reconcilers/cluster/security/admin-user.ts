@@ -24,9 +24,9 @@ export interface VerifiedPassword {
   readonly storedKeys: string;
 }
 
-/** `failed`: one line of what is in the way. */
+/** `secret`: the Secret, if the controller has stored its password. `failed`: one line of what is in the way. */
 export type AdminUserOutcome =
-  | { readonly kind: "done"; readonly verified: VerifiedPassword | null }
+  | { readonly kind: "done"; readonly verified: VerifiedPassword | null; readonly secret?: KubernetesObject }
   | { readonly kind: "failed"; readonly message: string };
 
 /**
@@ -55,7 +55,8 @@ export async function ensureAdminUser(cluster: ClusterResource, options: AdminUs
   const storedKeys = scramMechanismNames.map((mechanism) => verifiers[mechanism]?.storedKey).join();
   const isVerified = verified?.password === password && verified.storedKeys === storedKeys;
   // A restored Secret has a new uid. The stored salt stays while the password matches, so clients stay connected.
-  if (isVerified || isPasswordOf(verifiers, password)) return { kind: "done", verified: { password, storedKeys } };
+  if (isVerified || isPasswordOf(verifiers, password))
+    return { kind: "done", verified: { password, storedKeys }, secret };
   const salt = saltFrom(
     createHash("sha256")
       .update(secret.metadata.uid ?? "")
@@ -64,7 +65,7 @@ export async function ensureAdminUser(cluster: ClusterResource, options: AdminUs
   const changes = passwordChanges(ADMIN_USER, password, salt);
   const problem = problemOf(await control.admin({ kind: "alterUsers", changes }));
   return problem === null
-    ? { kind: "done", verified: null }
+    ? { kind: "done", verified: null, secret }
     : { kind: "failed", message: `user ${ADMIN_USER}: ${problem}` };
 }
 
