@@ -210,7 +210,8 @@ describe("advice", () => {
   }
 
   /** Options of other programs, and of `tidemark up` in the directories of other commands. */
-  const FOREIGN = /^cli\/(kafka-|container\/|completion\/|backup\/(options|own-backups)|console\/up-main)/;
+  const FOREIGN =
+    /^cli\/(kafka-|container\/|completion\/|backup\/(options|own-backups)|console\/up-main|port-forward\/client-files)/;
 
   test("names only options of the commands that print it", () => {
     const unknown = sources

@@ -15,7 +15,8 @@ export function portForwardCommand(): Command {
     .summary("let Kafka clients on this machine use a Cluster on Kubernetes")
     .description(
       "Forwards connections from 127.0.0.1 to the brokers through the API server until ctrl-C, and prints the " +
-        "client settings. Clients connect without TLS, and authenticate with their own SASL credentials.",
+        "client settings. Clients connect without TLS, and authenticate with SASL. The settings with a password " +
+        "are in private files for Java and kcat, which are removed at exit.",
     )
     .addOption(clusterOption())
     .option(
@@ -28,6 +29,12 @@ export function portForwardCommand(): Command {
       "--listener <name>",
       "forward to this listener (default: the first internal one that does not require client certificates)",
     )
+    .option(
+      "--user <name>",
+      "write the credentials of this User to the client files: NAMESPACE/NAME, or NAME in the Cluster's namespace " +
+        "(default: the admin user, unless --command-config is given)",
+    )
+    .option("--no-user", "read no Secret, and write no client files")
     .option(
       "--command-config <file>",
       "verify the brokers with the truststore of this client properties file (default: the ConfigMap NAME-ca)",

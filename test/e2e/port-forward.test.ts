@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import path from "node:path";
 import { connect as connectTls, rootCertificates } from "node:tls";
@@ -18,6 +18,7 @@ import { linesOf, LiveSite } from "../harness/live-site.ts";
 
 const CLUSTER_PATH = "/apis/tidemark.dev/v1alpha1/namespaces/n/clusters/shop";
 const CA_PATH = "/api/v1/namespaces/n/configmaps/shop-ca";
+const ADMIN_SECRET_PATH = "/api/v1/namespaces/n/secrets/shop-admin";
 const MANIFESTS = `apiVersion: tidemark.dev/v1alpha1
 kind: Cluster
 metadata: {name: shop}
@@ -27,6 +28,11 @@ apiVersion: tidemark.dev/v1alpha1
 kind: Topic
 metadata: {name: orders}
 spec: {clusterRef: {name: shop}, partitions: 2, replicationFactor: 1}
+---
+apiVersion: tidemark.dev/v1alpha1
+kind: User
+metadata: {name: app}
+spec: {clusterRef: {name: shop}, username: team.app, access: [{topics: [orders], roles: [Consumer]}]}
 `;
 const PASSWORD = "the-password";
 const LISTENERS = [
@@ -49,7 +55,24 @@ const throughProxy = (args: readonly string[], input?: string): Promise<CommandR
   site.run([...args, "--command-config", inSite("laptop.properties")], input).told();
 const publishCa = (ca: unknown): unknown => api.answers.set(CA_PATH, { status: 200, body: { data: { "ca.crt": ca } } });
 
+const publishPassword = (secretPath: string, password: string): unknown =>
+  api.answers.set(secretPath, { status: 200, body: { data: { password: btoa(password) } } });
+
+function publishUser(name: string, spec: object = {}): void {
+  const clusterRef = { namespace: "n", name: "shop" };
+  const body = { metadata: { namespace: "team", name }, spec: { clusterRef, ...spec } };
+  api.answers.set(`/apis/tidemark.dev/v1alpha1/namespaces/team/users/${name}`, { status: 200, body });
+}
+
+async function withClientFiles(...args: string[]): Promise<{ run: Run; java: string; kcat: string }> {
+  const run = portForward(...args);
+  await run.says("forwarding to");
+  const [java = "", kcat = ""] = [/--command-config (\S+)/, /kcat -F (\S+)/].map((file) => file.exec(run.err)?.[1]);
+  return { run, java, kcat };
+}
+
 function resetApiServer(): void {
+  api.answers.delete(ADMIN_SECRET_PATH);
   // The command must learn of the second broker from responses, as after a scale-up.
   const spec = { replicas: 1, security: "Secure", listeners: LISTENERS };
   api.answers.set(CLUSTER_PATH, { status: 200, body: { kind: "Cluster", metadata: { name: "shop" }, spec } });
@@ -85,7 +108,7 @@ beforeAll(async () => {
   };
   writeFileSync(inSite("kubeconfig"), JSON.stringify(kubeconfig));
   resetApiServer();
-  proxy = portForward();
+  proxy = portForward("--no-user");
   await proxy.says("security.protocol=SASL_PLAINTEXT");
   bootstrap = /^bootstrap.servers=(.*)/.exec(proxy.out)![1]!;
   const [jaas] = /^sasl.jaas.config.*/m.exec(readFileSync(inSite("client.properties"), "utf8"))!;
@@ -97,7 +120,7 @@ afterAll(async () => {
   await api.close();
 });
 
-test("a plaintext client with the printed settings reaches every broker, and no Secret is read", async () => {
+test("a plaintext client with the printed settings reaches every broker, and --no-user reads no Secret", async () => {
   const lines = linesOf(500);
   const produced = await throughProxy(["produce", "orders", "--key-separator", ":", "--acks", "0"], lines.join("\n"));
   expect(produced).toMatchObject({ code: 0 });
@@ -105,6 +128,48 @@ test("a plaintext client with the printed settings reaches every broker, and no 
   expect(new Set(out.trimEnd().split("\n"))).toEqual(new Set(lines));
   expect([...api.forwarded.keys()]).toEqual(["shop-broker-0", "shop-broker-1"]);
   expect(new Set(api.requested)).toEqual(new Set([CLUSTER_PATH, CA_PATH]));
+});
+
+test.each(["SIGINT", "SIGHUP"] as const)("the admin's settings are in private files until %s", async (signal) => {
+  publishPassword(ADMIN_SECRET_PATH, PASSWORD);
+  const { run, java, kcat } = await withClientFiles();
+  expect(await site.run(["topics", "list", "--command-config", java]).told()).toMatchObject({ code: 0 });
+  expect(readFileSync(kcat, "utf8")).toBe(`${run.out}sasl.username=admin\nsasl.password=${PASSWORD}\n`);
+  expect([path.dirname(java), java, kcat].map((file) => statSync(file).mode & 0o077)).toEqual([0, 0, 0]);
+  expect(run.output).not.toContain(PASSWORD);
+  run.process.kill(signal);
+  await run.exit();
+  expect(existsSync(path.dirname(java))).toBe(false);
+});
+
+test("--user gives clients the permissions of that User", async () => {
+  publishUser("app", { secretName: "own" });
+  publishPassword("/api/v1/namespaces/team/secrets/own", readFileSync(inSite("secrets/app-kafka/password"), "utf8"));
+  const { run, java } = await withClientFiles("--user", "team/app");
+  const asUser = (...args: string[]) => site.run([...args, "--command-config", java]).told();
+  expect((await asUser("topics", "list")).out).toContain("orders");
+  expect((await asUser("topics", "create", "other")).err).toMatch(/authoriz/i);
+  expect(await site.stop(run)).toBe(0);
+});
+
+test("a password with a line break adds no setting to a file for kcat", async () => {
+  publishPassword(ADMIN_SECRET_PATH, "a\nplugin.library.paths=b");
+  const { run, java, kcat } = await withClientFiles();
+  expect([existsSync(java), kcat]).toEqual([true, ""]);
+  expect(await site.stop(run)).toBe(0);
+});
+
+test("without the admin's Secret the command still forwards, but a User that is named must be usable", async () => {
+  const { run, java } = await withClientFiles();
+  expect([java, run.err]).toEqual(["", expect.stringMatching(/Secret n\/shop-admin cannot be used: .* --user\n/)]);
+  expect(await site.stop(run)).toBe(0);
+  publishUser("foreign", { clusterRef: { name: "shop" } });
+  publishUser("signed", { authentication: { type: "Certificate" } });
+  publishUser("new");
+  expect(await failureOf("--user", "ap")).toContain("there is no User n/ap");
+  expect(await failureOf("--user", "team/foreign")).toContain("belongs to Cluster team/shop");
+  expect(await failureOf("--user", "team/signed")).toContain("has no password");
+  expect(await failureOf("--user", "team/new")).toContain("Secret team/new-kafka cannot be used");
 });
 
 test("a client gets the broker's authentication error before the connection closes", async () => {

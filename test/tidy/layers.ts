@@ -150,6 +150,10 @@ const cli: readonly Layer[] = [
       "operator/ports",
       "operator/resources/security",
       "operator/specs",
+      // It finds a User's Cluster, Secret and Kafka name by the operator's rules.
+      "operator/resources/user",
+      "operator/reconcilers/cluster-reference",
+      "operator/reconcilers/user/user-plan",
     ],
     hint: "finding and connecting to a cluster depends on no command",
   },

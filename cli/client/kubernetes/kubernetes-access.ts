@@ -83,7 +83,7 @@ export async function withClusterApi<T>(
   use: (api: ClusterApi) => Promise<T>,
 ): Promise<T> {
   const kubeconfig = readKubeconfig(options, process.env);
-  const place = placeOf(cluster, kubeconfig.namespace);
+  const place = placeOf(cluster, { option: "--cluster", namespace: kubeconfig.namespace });
   const client = await clientOf(kubeconfig.config, kubeconfig.context);
   const ask = (path: string): Promise<ApiAnswer> =>
     client.request({ method: "GET", path, timeoutMs: RESPONSE_TIMEOUT_MS });
@@ -127,10 +127,11 @@ async function forwardedAccess(
   };
 }
 
-function placeOf(cluster: string, namespace: string): ObjectName {
-  const [, own = namespace, name] = /^(?:([a-z0-9.-]+)\/)?([a-z0-9.-]+)$/.exec(cluster) ?? [];
+/** Parses the NAMESPACE/NAME or NAME of an option. @throws TidemarkError BAD_INPUT */
+export function placeOf(text: string, { option, namespace }: { option: string; namespace: string }): ObjectName {
+  const [, own = namespace, name] = /^(?:([a-z0-9.-]+)\/)?([a-z0-9.-]+)$/.exec(text) ?? [];
   if (name !== undefined) return { namespace: own, name };
-  throw new TidemarkError("BAD_INPUT", `--cluster ${cluster}: must be NAMESPACE/NAME or NAME`);
+  throw new TidemarkError("BAD_INPUT", `${option} ${text}: must be NAMESPACE/NAME or NAME`);
 }
 
 async function clusterAt(

@@ -6,7 +6,6 @@ import { javaArguments, requiredJars } from "../../../harness/systems/jars.ts";
 import { run as runProgram, until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { isPodReady, type Place } from "../kube.ts";
-import { adminCredentials } from "../secured-client.ts";
 
 export const name = "kcat and Java use an open and a secure Cluster through tidemark port-forward";
 
@@ -20,23 +19,20 @@ const TOPIC = "forwarded";
 const RECORDS_PER_WRITE = 2000;
 const LIMIT_MS = 180_000;
 
-/** Client settings as KEY=VALUE. */
-interface Settings {
-  readonly kcat: readonly string[];
-  readonly java: readonly string[];
-}
-
 const linesIn = (text: string): string[] => text.trimEnd().split("\n");
 
 /** kcat and Kafka's console tools, with the settings that the command has printed. */
 class Clients {
-  readonly #settings: Settings;
+  /** The arguments that give each client its settings. */
+  readonly #settings: Record<"kcat" | "java", readonly string[]>;
   readonly #bootstrap: string;
   readonly written = new Set<string>();
 
-  constructor(printed: readonly string[], { kcat, java }: Settings) {
-    this.#bootstrap = printed[0]!.split("=")[1]!;
-    this.#settings = { kcat: [...printed, ...kcat], java: [...printed, ...java] };
+  constructor({ out, err }: Run) {
+    this.#bootstrap = linesIn(out)[0]!.split("=")[1]!;
+    const printed = (file: RegExp, option: string): string[] =>
+      file.exec(err)?.[0].split(" ") ?? linesIn(out).flatMap((one) => [option, one]);
+    this.#settings = { kcat: printed(/-F \S+/, "-X"), java: printed(/--command-config \S+/, "--command-property") };
   }
 
   /** Unique lines of 1 KB, each with a key before a colon. */
@@ -48,12 +44,12 @@ class Clients {
   }
 
   kcat(args: readonly string[], input = ""): Promise<string> {
-    return runProgram("kcat", [...args, ...this.#settings.kcat.flatMap((one) => ["-X", one])], { input });
+    return runProgram("kcat", [...args, ...this.#settings.kcat], { input });
   }
 
   async java(tool: string, args: readonly string[], input = ""): Promise<string> {
     const jvm = ["-XX:TieredStopAtLevel=1", ...javaArguments(await requiredJars(), "128m")];
-    const settings = this.#settings.java.flatMap((one) => ["--command-property", one]);
+    const settings = this.#settings.java;
     const target = ["--bootstrap-server", this.#bootstrap, "--topic", TOPIC];
     return runProgram("java", [...jvm, `org.apache.kafka.tools.${tool}`, ...target, ...settings, ...args], { input });
   }
@@ -85,19 +81,18 @@ class Clients {
   }
 }
 
-/** @returns the number of records that both clients read after `act`. */
+/** @returns the number of records that `act` wrote. */
 async function throughProxy(
   { kube }: Context,
-  { cluster, credentials }: { cluster: Place; credentials: Settings },
+  { cluster, options = [] }: { cluster: Place; options?: readonly string[] },
   act: (clients: Clients) => Promise<void>,
 ): Promise<number> {
   const target = ["--cluster", `${cluster.namespace}/${cluster.name}`, "--kubeconfig", kube.kubeconfigFile];
-  const proxy = new Run(["port-forward", ...target]);
+  const proxy = new Run(["port-forward", ...target, ...options]);
   try {
-    await proxy.says("security.protocol=");
-    const clients = new Clients(linesIn(proxy.out), credentials);
+    await proxy.says("forwarding to");
+    const clients = new Clients(proxy);
     await act(clients);
-    await clients.writeAndReadBack();
     assert.doesNotMatch(proxy.err, /bug|malformed/);
     return clients.written.size;
   } finally {
@@ -110,7 +105,7 @@ async function throughProxy(
 async function openWithRestart(context: Context): Promise<number> {
   const { kube, cluster } = context;
   await context.makeTopic(TOPIC);
-  return throughProxy(context, { cluster, credentials: { kcat: [], java: [] } }, async (clients) => {
+  return throughProxy(context, { cluster }, async (clients) => {
     await clients.expectLocalBrokers(3);
     const { metadata } = await kube.brokerPod(cluster, 0);
     await kube.core.deleteNamespacedPod({ namespace: cluster.namespace, name: metadata!.name! });
@@ -125,27 +120,30 @@ async function openWithRestart(context: Context): Promise<number> {
       (await context.partitions(TOPIC)).every(({ leader, replicas }) => leader === replicas[0]);
     await until("broker 0 leads its partitions again", arePreferred, { limitMs: LIMIT_MS, stepMs: 500 });
     await context.whole(TOPIC);
+    await clients.writeAndReadBack();
   });
 }
 
 async function secureWithScaleUp(context: Context): Promise<number> {
   const { kube } = context;
-  const spec = { replicas: 1, security: "Secure", storage: { ephemeral: true } };
+  const spec = { replicas: 1, storage: { ephemeral: true } };
   await kube.makeNamespace(SECURE.namespace);
   try {
-    await kube.apply(customResource("Cluster", SECURE, spec));
+    const access = [{ topics: [TOPIC], groups: ["console-consumer-*"], roles: ["Producer", "Consumer"] }];
+    const user = { ...SECURE, name: "app" };
+    await kube.apply(
+      customResource("Cluster", SECURE, spec),
+      customResource("User", user, { clusterRef: { name: SECURE.name }, access }),
+    );
     await kube.condition("Cluster", SECURE, { type: "Ready", limitMs: LIMIT_MS });
-    const { username, password } = await adminCredentials(kube, SECURE);
-    const module = "org.apache.kafka.common.security.scram.ScramLoginModule";
-    const credentials = {
-      kcat: [`sasl.username=${username}`, `sasl.password=${password}`],
-      java: [`sasl.jaas.config=${module} required username="${username}" password="${password}";`],
-    };
-    return await throughProxy(context, { cluster: SECURE, credentials }, async (clients) => {
+    await kube.condition("User", user, { type: "Ready" });
+    await throughProxy(context, { cluster: SECURE }, (clients) => clients.expectLocalBrokers(1));
+    return await throughProxy(context, { cluster: SECURE, options: ["--user", user.name] }, async (clients) => {
       await context.patch(`cluster/${SECURE.name}`, SECURE.namespace, { spec: { replicas: 2 } });
       await clients.expectLocalBrokers(2);
       await kube.condition("Cluster", SECURE, { type: "Progressing", status: "False", limitMs: LIMIT_MS });
       await context.makeTopic(TOPIC, SECURE, { replicationFactor: 2 });
+      await clients.writeAndReadBack();
     });
   } finally {
     await kube.core.deleteNamespace({ name: SECURE.namespace });
