@@ -1,4 +1,5 @@
-# A cluster of three brokers and one topic: use `kubectl apply -f`, or run it locally with `tidemark up -f`.
+# A cluster of three brokers, a topic and a user: use `kubectl apply -f`, or run it locally with `tidemark up -f`.
+# On Kubernetes, clients need TLS and a password. Locally they need neither, unless you add --secure.
 apiVersion: tidemark.dev/v1alpha1
 kind: Cluster
 metadata:
@@ -27,3 +28,16 @@ spec:
   deletionPolicy: Retain
   config:
     min.insync.replicas: "2"
+---
+# The Secret app-kafka gets this user's client settings. pods/app.yaml mounts it.
+apiVersion: tidemark.dev/v1alpha1
+kind: User
+metadata:
+  name: app
+spec:
+  clusterRef:
+    name: quickstart
+  access:
+    - topics: [cities]
+      groups: ["app*"]
+      roles: [Producer, Consumer]

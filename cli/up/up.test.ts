@@ -45,6 +45,7 @@ describe("tidemark up", () => {
     const first = up("-f", "examples/quickstart.yaml");
     await first.ready();
     expect(first.err).toContain("topic cities: created, 24 partitions × 3");
+    expect(first.err).toContain("User app is skipped: clients on loopback need no password; --secure applies it\n");
     const before = clusterFile();
     expect(await stop(first)).toBe(0);
     const second = up("-f", "examples/quickstart.yaml");
@@ -53,6 +54,15 @@ describe("tidemark up", () => {
     expect(after.clusterId).toBe(before.clusterId);
     expect(after.bootstrap).toBe(before.bootstrap);
     expect(after.controller.url).toBe(before.controller.url);
+  });
+
+  test.each([
+    ["--bind", "0.0.0.0"],
+    ["--listeners", "A://127.0.0.1:9092,B://:19092"],
+  ])("does not skip the quickstart's User with %s %s", async (...flags) => {
+    const run = up("-f", "examples/quickstart.yaml", ...flags);
+    expect(await run.exit()).toBe(1);
+    expect(run.err).toMatch(/^tidemark: .*\(User app\): .* add --secure, .*\n$/);
   });
 
   test("has brokers serve HTTP where it is asked to, and says where; not by itself", async () => {

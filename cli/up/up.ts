@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { nodeClock } from "#adapters/node-clock.ts";
+import { isLoopback } from "#base/address-text.ts";
 import { every } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { SecurityLevel } from "../../operator/resources/cluster-security.ts";
@@ -95,6 +96,14 @@ function rememberedBy({ temporary, data }: UpOptions): Identity | null {
 const levelOf = (options: UpOptions): SecurityLevel =>
   options.secure === true || rememberedBy(options)?.isSecure === true ? "Secure" : "Open";
 
+const bindOf = ({ isContainer, bind }: UpOptions): string => bind ?? (isContainer ? ALL_INTERFACES : LOCAL_HOST);
+
+/** A User shows that its author expects authentication, so it must fail a start that exposes or opens a cluster. */
+function maySkipUsers(options: UpOptions): boolean {
+  const hosts = [bindOf(options), ...(options.listeners ?? []).map(({ host }) => host)];
+  return hosts.every(isLoopback) && rememberedBy(options)?.security === undefined;
+}
+
 async function readFiles(options: UpOptions): Promise<Resources | null> {
   const { file: names } = options;
   if (names.length === 0) return null;
@@ -105,7 +114,10 @@ async function readFiles(options: UpOptions): Promise<Resources | null> {
   });
   const [{ readResources }, rules] = await Promise.all([import("../../operator/resources/read.ts"), configRules()]);
   const impliesCluster = options.isContainer || options.temporary === true;
-  const resources = readResources(files, rules, levelOf(options), { impliesCluster });
+  const resources = readResources(files, rules, levelOf(options), {
+    impliesCluster,
+    maySkipUsers: maySkipUsers(options),
+  });
   if (resources.cluster === null && !impliesCluster)
     throw new TidemarkError("BAD_INPUT", `${names.join(", ")}: contains no Cluster; add one`);
   return resources;
@@ -180,7 +192,8 @@ function hasConsole(options: UpOptions): boolean {
 type Addresses = Pick<LocalOptions, "listeners" | "port" | "httpPort" | "consolePort">;
 
 function addressesOf(options: UpOptions, resources: Resources | null): Addresses {
-  const { isContainer, bind = isContainer ? ALL_INTERFACES : LOCAL_HOST } = options;
+  const { isContainer } = options;
+  const bind = bindOf(options);
   const listeners = { listeners: options.listeners, advertisedListeners: options.advertisedListeners, bind };
   // The file's ports are for the cluster that lasts: several temporary ones may run beside each other.
   const anyPort = options.temporary === true && !hasListeners(listeners) ? 0 : null;

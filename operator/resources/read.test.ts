@@ -39,9 +39,10 @@ const TOPIC_NAME_RULE =
   "a.yaml: document 2 (Topic t): spec.topicName must be letters, digits, '.', '_' and '-', and neither '.' nor '..'";
 
 describe("resources that are right", () => {
-  test("the quickstart is read: one cluster of three brokers and one topic", () => {
+  test("the quickstart is read: one cluster of three brokers, one topic and one user", () => {
     const text = readFileSync("examples/quickstart.yaml", "utf8");
-    const { cluster: found, topics } = readResources([{ name: "quickstart.yaml", text }], rules);
+    const { cluster: found, topics, users } = readResources([{ name: "quickstart.yaml", text }], rules, "Secure");
+    expect([found?.spec.security, users.map(({ metadata }) => metadata.name)]).toEqual([undefined, ["app"]]);
     expect(found?.spec.replicas).toBe(3);
     expect(topics.map((one) => [one.metadata.name, one.spec.partitions, one.spec.replicationFactor])).toEqual([
       ["cities", 24, 3],
@@ -49,7 +50,7 @@ describe("resources that are right", () => {
   });
 
   test.each(["\r\n", "\r"])("lines may end with %j", (end) => {
-    const text = readFileSync("examples/quickstart.yaml", "utf8");
+    const text = readFileSync("examples/user.yaml", "utf8");
     expect(read(text.replaceAll("\n", end))).toEqual(read(text));
   });
 
@@ -68,6 +69,17 @@ describe("resources that are right", () => {
     expect(readResources(files, rules, "Secure").users).toHaveLength(1);
     const open = [{ name: "a.yaml", text: files[0]!.text.replace("{replicas: 1}", "{replicas: 1, security: Open}") }];
     expect(() => readResources(open, rules, "Secure")).toThrow("no listener that authenticates clients");
+  });
+
+  test("a User is skipped only if its Cluster sets no security, and is checked even then", () => {
+    const skipping = (spec: string, userSpec = "{clusterRef: {name: c}}") =>
+      readResources([{ name: "a.yaml", text: cluster(spec) + user(userSpec) }], rules, "Open", { maySkipUsers: true });
+    expect(skipping("{replicas: 1}")).toMatchObject({ users: [], passedOver: [expect.stringMatching(/^User u is/)] });
+    expect(skipping("{replicas: 1, security: Secure}").users).toHaveLength(1);
+    expect(() => skipping("{replicas: 1, security: Open}")).toThrow("no listener that authenticates");
+    const second = "{replicas: 1, listeners: [{name: a, port: 9092}, {name: b, port: 9093, authentication: {}}]}";
+    expect(() => skipping(second)).toThrow("no listener that authenticates");
+    expect(() => skipping("{replicas: 1}", "{clusterRef: {name: typo}}")).toThrow("but the Cluster is");
   });
 
   test("labels, annotations and a status are let through, as kubectl get shows them", () => {
@@ -300,7 +312,7 @@ describe("resources that are wrong are refused with one line", () => {
       "a User where nobody logs in",
       `${cluster("{replicas: 1}")}${user("{clusterRef: {name: c}}")}`,
       "a.yaml: document 2 (User u): Cluster c has no listener that authenticates clients; " +
-        "add authentication: {} to its first listener",
+        "add --secure, or add authentication: {} to its first listener",
     ],
     [
       "a User with the name of the cluster's own",

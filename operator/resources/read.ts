@@ -21,7 +21,7 @@ export interface Resources {
   readonly users: readonly User[];
   /** Fields that are given and valid but count on Kubernetes only, each once. */
   readonly withoutEffect: readonly string[];
-  /** Why each object of another API group is skipped: "Namespace shop is skipped: it applies only on Kubernetes". */
+  /** Why each skipped object is skipped: "Namespace shop is skipped: it applies only on Kubernetes". */
   readonly passedOver: readonly string[];
 }
 
@@ -55,13 +55,14 @@ interface Found {
  * Reads and checks resources out of YAML files of one or several documents.
  * @param chosen  what counts for a Cluster that does not say `security`.
  * @param options.impliesCluster  accept Topics and Users without a Cluster.
+ * @param options.maySkipUsers  skip Users with passwords, if the Cluster is open only because it sets no security.
  * @throws TidemarkError BAD_INPUT, one line: file, document, field, what is wrong and what to do.
  */
 export function readResources(
   files: readonly SourceFile[],
   rules: AllConfigRules,
   chosen: SecurityLevel = "Open",
-  { impliesCluster = false } = {},
+  { impliesCluster = false, maySkipUsers = false } = {},
 ): Resources {
   const passedOver: string[] = [];
   const found = files.flatMap((file) => readFile(file, passedOver));
@@ -89,9 +90,20 @@ export function readResources(
     const says = "must have certificates.authorities: a Cluster has its own client CA only on Kubernetes";
     refuse(clusters[0]?.where ?? "", says);
   }
-  const users = usersIn(found, referred, chosen);
+  const isOpenByDefault = chosen === "Open" && cluster !== null && !setsSecurity(cluster);
+  const skipsPasswords = maySkipUsers && isOpenByDefault;
+  // A skipped User is checked as `--secure` would apply it.
+  const valid = usersIn(found, referred, skipsPasswords ? "Secure" : chosen);
+  const skipped = valid.filter(({ spec }) => skipsPasswords && hasPassword(spec));
+  const users = valid.filter((user) => !skipped.includes(user));
+  for (const { metadata } of skipped) {
+    passedOver.push(`User ${metadata.name} is skipped: clients on loopback need no password; --secure applies it`);
+  }
   return { cluster, topics, users, withoutEffect: fieldsWithoutEffect(cluster, topics, users), passedOver };
 }
+
+const setsSecurity = ({ spec: { security, listeners = [] } }: Cluster): boolean =>
+  security !== undefined || listeners.some((listener) => (listener.security ?? listener.authentication) !== undefined);
 
 /** The Cluster that the first resource names. Its size is unknown, so the controller checks replication factors. */
 function impliedCluster(found: readonly Found[], chosen: SecurityLevel): Cluster {
@@ -124,8 +136,9 @@ function usersIn(found: readonly Found[], inFiles: Cluster | null, chosen: Secur
     if (name === ADMIN_USER)
       refuse(where, `user ${ADMIN_USER} is reserved for the cluster's admin user; choose another username`);
     if (hasPassword(resource.spec) && listeners?.[0]?.authentication === undefined) {
-      const says = "no listener that authenticates clients; add authentication: {} to its first listener";
-      refuse(where, `Cluster ${metadata.name} has ${says}`);
+      const flag = (spec.security ?? spec.listeners?.[0]?.security) === undefined ? "--secure, or add " : "";
+      const remedy = `add ${flag}authentication: {} to its first listener`;
+      refuse(where, `Cluster ${metadata.name} has no listener that authenticates clients; ${remedy}`);
     }
     users.push(resource);
   }
