@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import path from "node:path";
@@ -11,7 +11,7 @@ import { type ChartTestOptions, runChartTest } from "./chart-test.ts";
 type Objects = Map<string, unknown>;
 
 /** An API server as far as this program uses one; `ready` is what its custom resources say of themselves. */
-async function apiServer(ready: object, options: { keeps?: string } = {}) {
+async function apiServer(ready: object, options: { keeps?: string; properties?: () => string } = {}) {
   const objects: Objects = new Map();
   const server: Server = createServer((request, response) => {
     const at = new URL(request.url ?? "", "http://api");
@@ -29,7 +29,11 @@ async function apiServer(ready: object, options: { keeps?: string } = {}) {
       objects.delete(key);
       return answer(200, {});
     }
-    if (name !== "") return answer(200, { status: { conditions: [{ type: "Ready", ...ready }] } });
+    if (key === "secrets/tidemark-test-admin") {
+      return answer(200, { data: { "client.properties": btoa(options.properties?.() ?? "") } });
+    }
+    const security = options.properties === undefined ? "Open" : "Secure";
+    if (name !== "") return answer(200, { status: { security, conditions: [{ type: "Ready", ...ready }] } });
     return answer(200, { items: resource === options.keeps ? [{}] : [] });
   });
   await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
@@ -59,7 +63,7 @@ async function run(
 }
 
 /** A cluster on this machine with the topic that the test would have made in Kubernetes. */
-async function withCluster(use: (bootstrap: string) => Promise<void>): Promise<void> {
+async function withCluster(use: (bootstrap: string, data: string) => Promise<void>, ...flags: string[]): Promise<void> {
   const site = new Site();
   const kind = (name: string, spec: object): string =>
     JSON.stringify({ apiVersion: "tidemark.dev/v1alpha1", kind: name, metadata: { name: "tidemark-test" }, spec });
@@ -67,8 +71,8 @@ async function withCluster(use: (bootstrap: string) => Promise<void>): Promise<v
   const file = path.join(site.folder, "cluster.yaml");
   writeFileSync(file, `${kind("Cluster", { replicas: 1 })}\n---\n${kind("Topic", topic)}\n`);
   try {
-    await site.up("-f", file).ready();
-    await use(site.clusterFile().bootstrap);
+    await site.up("-f", file, ...flags).ready();
+    await use(site.clusterFile().bootstrap, site.folder);
   } finally {
     await site.dispose();
   }
@@ -90,6 +94,23 @@ test("records are written and read back, and everything made is removed", async 
       "passed",
     ]);
     expect([...api.objects.keys()]).toEqual([]);
+  });
+});
+
+test("a Secure cluster is used with the admin's Secret, and must reject an anonymous client", async () => {
+  await withCluster(async (bootstrap, data) => {
+    const properties = (): string => readFileSync(path.join(data, "client.properties"), "utf8");
+    const { said, failure } = await run(await apiServer({ status: "True" }, { properties }), { bootstrap });
+    expect(failure).toBeNull();
+    expect(said).toContain("a client without TLS and credentials is rejected");
+  }, "--secure");
+});
+
+test("a cluster that claims to be Secure fails it by serving an anonymous client", async () => {
+  const api = await apiServer({ status: "True" }, { properties: () => "security.protocol=PLAINTEXT" });
+  await withCluster(async (bootstrap) => {
+    const { failure } = await run(api, { bootstrap });
+    expect(failure).toBe("a client without TLS and credentials was not rejected: it was served");
   });
 });
 

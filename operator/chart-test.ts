@@ -1,9 +1,13 @@
 /*
  * What `helm test` runs in the project's image: a cluster of one broker and a topic of its own come to be, records are
  * written to it and read back by the command, and everything is taken away again. One line for each step; the first
- * that fails ends it, exit code 1, and what it made is removed all the same.
+ * that fails ends it, exit code 1, and what it made is removed all the same. The Cluster has the chart's default
+ * security level.
  */
 import { spawn } from "node:child_process";
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import type { V1Condition } from "@kubernetes/client-node";
@@ -13,6 +17,7 @@ import { loadKubeConfig } from "./adapters/kubernetes/kube-config.ts";
 
 const COMMAND = new URL("../cli/main.ts", import.meta.url);
 const NAME = "tidemark-test";
+const ADMIN_SECRET = `${NAME}-admin`;
 const RECORDS = 100;
 const LOOK_MS = 250;
 
@@ -35,6 +40,7 @@ const groupOf: Readonly<Record<string, string>> = {
   metadatashards: "apis/tidemark.dev/v1alpha1",
   statefulsets: "apis/apps/v1",
   pods: "api/v1",
+  secrets: "api/v1",
   persistentvolumeclaims: "api/v1",
 };
 
@@ -45,8 +51,6 @@ const cluster = ({ namespace, imagePullSecrets = [] }: ChartTestOptions) => ({
   spec: {
     replicas: 1,
     ...(imagePullSecrets.length > 0 && { imagePullSecrets }),
-    // Whatever the installation's choice is: the test's client has no password.
-    security: "Open",
     storage: { ephemeral: true, deletionPolicy: "Delete" },
     listeners: [{ name: "internal", port: 9092, type: "internal" }],
   },
@@ -74,7 +78,7 @@ class ChartTest {
       await this.#create("topics", topic(this.#options.namespace));
       await this.#isReady("clusters");
       await this.#isReady("topics");
-      await this.#writeAndRead();
+      await this.#useCluster();
     } finally {
       await this.#remove();
     }
@@ -89,8 +93,8 @@ class ChartTest {
   ) {
     const { client, namespace } = this.#options;
     const { name = "", query = "", body } = options;
-    const path = `/${groupOf[resource]}/namespaces/${namespace}/${resource}${name === "" ? "" : `/${name}`}${query}`;
-    const answer = await client.request({ method, path, body, timeoutMs: 10_000 });
+    const target = `/${groupOf[resource]}/namespaces/${namespace}/${resource}${name === "" ? "" : `/${name}`}${query}`;
+    const answer = await client.request({ method, path: target, body, timeoutMs: 10_000 });
     if (answer.body === null) throw new Failure(answer.message);
     return { status: answer.status, body: answer.body as Readonly<Record<string, unknown>> };
   }
@@ -123,11 +127,42 @@ class ChartTest {
     }
   }
 
-  async #writeAndRead(): Promise<void> {
+  /** The admin's client.properties; null if the Cluster is open. */
+  async #clientProperties(): Promise<Buffer | null> {
+    const { body: found } = await this.#call("GET", "clusters", { name: NAME });
+    if ((found["status"] as { security?: string } | undefined)?.security === "Open") return null;
+    let [encoded, problem] = ["", ""];
+    await this.#until(
+      async () => {
+        const { status, body } = await this.#call("GET", "secrets", { name: ADMIN_SECRET });
+        encoded = (body["data"] as Record<string, string> | undefined)?.["client.properties"] ?? "";
+        problem = status === 200 ? "has no client.properties" : `cannot be read (${status}): ${body["message"]}`;
+        return encoded !== "";
+      },
+      () => `Secret ${ADMIN_SECRET} ${problem}`,
+    );
+    return Buffer.from(encoded, "base64");
+  }
+
+  async #useCluster(): Promise<void> {
+    const properties = await this.#clientProperties();
+    if (properties === null) return this.#writeAndRead([]);
+    using directory = mkdtempDisposableSync(path.join(tmpdir(), "tidemark-test-"));
+    const file = path.join(directory.path, "client.properties");
+    writeFileSync(file, properties, { mode: 0o600 });
+    await this.#writeAndRead(["--command-config", file]);
+    const failure = await this.#command(["topics", "list"], "").then(() => "it was served", String);
+    if (!failure.includes("requires TLS")) {
+      throw new Failure(`a client without TLS and credentials was not rejected: ${failure}`);
+    }
+    this.#options.say("a client without TLS and credentials is rejected");
+  }
+
+  async #writeAndRead(credentials: readonly string[]): Promise<void> {
     const lines = Array.from({ length: RECORDS }, (_, index) => `record ${index}\n`).join("");
-    await this.#command(["produce", NAME], lines);
+    await this.#command(["produce", NAME, ...credentials], lines);
     this.#options.say(`${RECORDS} records written`);
-    const read = await this.#command(["consume", NAME, "--count", String(RECORDS)], "");
+    const read = await this.#command(["consume", NAME, "--count", String(RECORDS), ...credentials], "");
     if (read !== lines) throw new Failure(`the consumed records differ from the produced records:\n${read}`);
     this.#options.say(`${RECORDS} records read, each once and in order`);
   }

@@ -29,6 +29,11 @@ rules:
     resources: [clusters, topics]
     resourceNames: [tidemark-test]
     verbs: [get, delete]
+  # The client settings of the test's own cluster.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [tidemark-test-admin]
+    verbs: [get]
   # To verify that everything was deleted.
   - apiGroups: ["", apps, tidemark.dev]
     resources: [pods, persistentvolumeclaims, statefulsets, metadatashards]

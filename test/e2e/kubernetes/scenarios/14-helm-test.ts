@@ -20,7 +20,7 @@ export async function run(context: Context): Promise<string> {
 }
 
 async function leftovers({ kube, operatorNamespace }: Context): Promise<string[]> {
-  const kinds = "clusters,topics,metadatashards,statefulsets,persistentvolumeclaims,services";
+  const kinds = "clusters,topics,metadatashards,statefulsets,persistentvolumeclaims,services,secrets";
   const names = await kube.kubectl(["--namespace", operatorNamespace, "get", kinds, "--output=name"]);
   return names.split("\n").filter(Boolean);
 }
