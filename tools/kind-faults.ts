@@ -1,5 +1,6 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
+import path from "node:path";
 import { promisify } from "node:util";
 import { hasExited } from "#testing/processes.ts";
 import { until, type WaitOptions } from "#testing/until.ts";
@@ -7,7 +8,7 @@ import { until, type WaitOptions } from "#testing/until.ts";
 const WRITER = "tidemark-writer";
 const CLUSTER = "cluster.tidemark.dev/quickstart";
 const TOPIC = "cities";
-const BOOTSTRAP = "quickstart-bootstrap:9092";
+const CLI = path.resolve(import.meta.dirname, "../cli/main.ts");
 const LINE_EVERY_MS = 5;
 export const WAIT = { limitMs: 300_000, stepMs: 500 } satisfies WaitOptions;
 const OUTPUT_BYTES_MAX = 256 * 1024 * 1024;
@@ -21,7 +22,22 @@ export interface FaultOptions {
   readonly image: string;
 }
 
-type Kubectl = (...args: string[]) => Promise<string>;
+/** Runs a program, and returns its output. */
+type Program = (...args: string[]) => Promise<string>;
+
+const programOf =
+  (file: string, argumentsOf: (args: readonly string[]) => readonly string[]): Program =>
+  async (...args) =>
+    (await promisify(execFile)(file, argumentsOf(args), { maxBuffer: OUTPUT_BYTES_MAX })).stdout;
+
+/** Node's arguments for the checkout's CLI, which uses the quickstart as its admin user, through the API server. */
+export const cliArguments = (config: readonly string[], args: readonly string[]): string[] => [
+  CLI,
+  ...args,
+  "--cluster",
+  "quickstart",
+  ...config,
+];
 
 export const BROKER_SELECTOR = "--selector=tidemark.dev/cluster=quickstart,app.kubernetes.io/component=broker";
 
@@ -69,12 +85,8 @@ export const areReplaced = (before: readonly Pod[], now: readonly Pod[]): boolea
       status.conditions?.some((condition) => condition.type === "Ready" && condition.status === "True"),
   );
 
-/** Runs the CLI in the broker that every fault of a broker replaces. */
-const tidemark = (kubectl: Kubectl, ...args: string[]): Promise<string> =>
-  kubectl("exec", "quickstart-broker-0", "--", "tidemark", ...args, "--bootstrap", BOOTSTRAP);
-
-async function isInSync(kubectl: Kubectl): Promise<boolean> {
-  const { partitions } = JSON.parse(await tidemark(kubectl, "topics", "show", TOPIC, "--json")) as {
+async function isInSync(tidemark: Program): Promise<boolean> {
+  const { partitions } = JSON.parse(await tidemark("topics", "show", TOPIC, "--json")) as {
     partitions: { isr: number[]; replicas: number[] }[];
   };
   return partitions.length > 0 && partitions.every(({ isr, replicas }) => isr.length === replicas.length);
@@ -84,7 +96,10 @@ async function isInSync(kubectl: Kubectl): Promise<boolean> {
  * Injects a fault, and waits for the recovery. A condition stays True until the operator notices the fault, and for as
  * long as no operator runs. So the condition is read last, after the pods, the controller and the brokers.
  */
-async function injectAndRecover(kubectl: Kubectl, fault: Fault): Promise<void> {
+async function injectAndRecover(
+  { kubectl, tidemark }: Record<"kubectl" | "tidemark", Program>,
+  fault: Fault,
+): Promise<void> {
   const pods = async (): Promise<Pod[]> =>
     (JSON.parse(await kubectl("get", "pods", ...fault.pods, "--output=json")) as { items: Pod[] }).items;
   const wait = (what: string, probe: () => Promise<unknown>, limitMs = WAIT.limitMs): Promise<unknown> =>
@@ -96,9 +111,9 @@ async function injectAndRecover(kubectl: Kubectl, fault: Fault): Promise<void> {
   await wait("the new pods are Ready", async () => areReplaced(before, await pods()), WAIT.limitMs * before.length);
   // Only an active controller creates a topic.
   const probe = `probe-${Date.now().toString(36)}`;
-  await wait("a topic is created", () => tidemark(kubectl, "topics", "create", probe, "--if-not-exists"));
-  await wait("the topic is deleted", () => tidemark(kubectl, "topics", "delete", probe, "--if-exists"));
-  await wait("the brokers report every replica in sync", () => isInSync(kubectl));
+  await wait("a topic is created", () => tidemark("topics", "create", probe, "--if-not-exists"));
+  await wait("the topic is deleted", () => tidemark("topics", "delete", probe, "--if-exists"));
+  await wait("the brokers report every replica in sync", () => isInSync(tidemark));
   await kubectl("wait", "--for=condition=FullyReplicated", "--timeout=5m", CLUSTER);
 }
 
@@ -113,6 +128,18 @@ export function misread(
   return { lost: lost.length, duplicated: own.length - seen.size };
 }
 
+/** The arguments of kubectl for a pod that produces its input as the quickstart's User. */
+function writerArguments({ name, image }: { name: string; image: string }): string[] {
+  const spec = {
+    containers: [{ name, volumeMounts: [{ name: "kafka", mountPath: "/etc/kafka" }] }],
+    volumes: [{ name: "kafka", secret: { secretName: "app-kafka" } }],
+  };
+  const mount = ["--override-type=strategic", `--overrides=${JSON.stringify({ spec })}`];
+  const produce = ["tidemark", "produce", TOPIC, "--command-config", "/etc/kafka/client.properties"];
+  const options = ["--stdin", "--rm", "--quiet", "--restart=Never", `--image=${image}`, ...mount];
+  return ["run", name, ...options, "--command", "--", ...produce];
+}
+
 /**
  * Kills brokers and operator, and restarts all brokers, while a pod writes records; then every record must be there
  * once. Needs only kubectl: no node is touched.
@@ -120,15 +147,12 @@ export function misread(
  */
 export async function hurt(options: FaultOptions, say: (line: string) => void): Promise<void> {
   const { config, namespace, image } = options;
-  const kubectl: Kubectl = async (...args) => {
-    const { stdout } = await promisify(execFile)("kubectl", [...config, ...args], { maxBuffer: OUTPUT_BYTES_MAX });
-    return stdout;
-  };
-  const consume = async (): Promise<string[]> => (await tidemark(kubectl, "consume", TOPIC)).split("\n");
+  const kubectl = programOf("kubectl", (args) => [...config, ...args]);
+  const tidemark = programOf(process.execPath, (args) => cliArguments(config, args));
+  const consume = async (): Promise<string[]> => (await tidemark("consume", TOPIC)).split("\n");
   const run = Date.now().toString(36);
-  const client = ["run", `${WRITER}-${run}`, "--stdin", "--rm", "--quiet", "--restart=Never", `--image=${image}`];
-  const produce = ["--command", "--", "tidemark", "produce", TOPIC, "--bootstrap", BOOTSTRAP];
-  const writer = spawn("kubectl", [...config, ...client, ...produce], { stdio: ["pipe", "ignore", "inherit"] });
+  const pod = { name: `${WRITER}-${run}`, image };
+  const writer = spawn("kubectl", [...config, ...writerArguments(pod)], { stdio: ["pipe", "ignore", "inherit"] });
   const ended = once(writer, "exit");
   // The exit code reports a writer that has failed.
   writer.stdin.on("error", () => {});
@@ -139,7 +163,7 @@ export async function hurt(options: FaultOptions, say: (line: string) => void): 
     const isWriting = async (): Promise<boolean> => (await consume()).includes(`${run}-0`);
     await until("waiting for the writer's first record", isWriting, { ...WAIT, hasExited: () => hasExited(writer) });
     for (const fault of faults(namespace)) {
-      await injectAndRecover(kubectl, fault);
+      await injectAndRecover({ kubectl, tidemark }, fault);
       say(`${fault.what}: every replica is in sync again`);
     }
   } finally {

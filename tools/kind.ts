@@ -13,7 +13,7 @@ import { until } from "#testing/until.ts";
 import { BUILD_FLAGS, buildImage } from "./image/build.ts";
 import { architecturesOf, builderFor, runningEngine, thisHost } from "./image/builders.ts";
 import { print, run, runTarget } from "./image/commands.ts";
-import { BROKER_SELECTOR, hurt, WAIT } from "./kind-faults.ts";
+import { BROKER_SELECTOR, cliArguments, hurt, WAIT } from "./kind-faults.ts";
 
 const NAME = "tidemark";
 const root = path.resolve(import.meta.dirname, "..");
@@ -83,8 +83,7 @@ export function steps(options: KindOptions): Step[] {
     command: "helm",
     args: [...args, ...flagsOf(options, "--kube-context"), "--namespace", NAME],
   });
-  const client = ["exec", "-i", "quickstart-broker-0", "--", "tidemark"];
-  const bootstrap = ["--bootstrap", "quickstart-bootstrap:9092"];
+  const tidemark = (...args: string[]): Step => ({ command: process.execPath, args: cliArguments(config, args) });
   const create = ["create", "cluster", "--name", NAME, ...(nodeImage === "" ? [] : ["--image", nodeImage])];
   const make: Step = isThere
     ? { command: "kind", args: ["export", "kubeconfig", "--name", NAME, ...config] }
@@ -117,8 +116,9 @@ export function steps(options: KindOptions): Step[] {
     rollout,
     kubectl("wait", "--for=condition=Reconciled", "--timeout=5m", "cluster.tidemark.dev/quickstart"),
     kubectl("wait", "--for=condition=Reconciled", "--timeout=2m", "topic.tidemark.dev/cities"),
-    { ...kubectl(...client, "produce", "cities", ...bootstrap), input: "hello\n" },
-    kubectl(...client, "consume", "cities", "--from-time", "-1m", ...bootstrap),
+    kubectl("wait", "--for=condition=Ready", "--timeout=2m", "user.tidemark.dev/app"),
+    { ...tidemark("produce", "cities"), input: "hello\n" },
+    tidemark("consume", "cities", "--from-time", "-1m"),
     helm("test", NAME, "--timeout=240s"),
   ];
 }
