@@ -1,5 +1,5 @@
-# A consumer that reads from the replicas in its own zone. Its Cluster `orders` has a plaintext listener, and the
-# `rack` and `replica.selector.class` of examples/production.yaml.
+# A consumer that reads from the replicas in its own zone. Its Cluster `orders` has the `rack` and
+# `replica.selector.class` of examples/production.yaml, and a User `shipping` that may use this topic and group.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -11,6 +11,7 @@ spec:
       command: [/opt/kafka/bin/kafka-console-consumer.sh]
       args:
         - --bootstrap-server=orders-bootstrap:9092
+        - --consumer.config=/etc/kafka-client/client.properties
         - --topic=orders
         - --group=shipping
         - --consumer-property=client.rack=$(ZONE)
@@ -20,3 +21,8 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.labels['topology.kubernetes.io/zone']
+      volumeMounts:
+        - { name: kafka, mountPath: /etc/kafka-client, readOnly: true }
+  volumes:
+    - name: kafka
+      secret: { secretName: shipping-kafka }

@@ -1,5 +1,6 @@
 # A pod that lists topics with Kafka's own tool, and authenticates with its service account token, not a password.
 # Its Cluster is `orders` in the namespace `shop`, with `authentication: {serviceAccounts: {}}` on its listener.
+# It sees only the topics that a User `billing` with `authentication: {type: ServiceAccount}` may use.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -13,7 +14,9 @@ metadata:
   namespace: shop
 data:
   client.properties: |
-    security.protocol=SASL_PLAINTEXT
+    security.protocol=SASL_SSL
+    ssl.truststore.type=PEM
+    ssl.truststore.location=/etc/kafka-ca/ca.crt
     sasl.mechanism=OAUTHBEARER
     sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler
     sasl.oauthbearer.token.endpoint.url=file:///var/run/kafka/token
@@ -39,7 +42,10 @@ spec:
       volumeMounts:
         - { name: token, mountPath: /var/run/kafka, readOnly: true }
         - { name: client, mountPath: /etc/kafka-client, readOnly: true }
+        - { name: ca, mountPath: /etc/kafka-ca, readOnly: true }
   volumes:
+    - name: ca
+      configMap: { name: orders-ca }
     - name: token
       projected:
         sources:

@@ -8,7 +8,8 @@ test("the container guide and the examples name the image that `make image` buil
   const patterns = [
     "README.md",
     "docs/get-started/container.md",
-    "examples/{compose,testcontainers}/**/*.{yaml,ts,java}",
+    "docs/how-to/kubernetes.md",
+    "examples/{compose,pods,testcontainers}/**/*.{yaml,ts,java}",
   ];
   const files = globSync(patterns, { cwd: root, exclude: ["**/node_modules"] });
   const text = files.map((file) => readFileSync(path.join(root, file), "utf8")).join("\n");

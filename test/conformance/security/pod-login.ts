@@ -15,14 +15,14 @@ interface Resource {
   readonly data?: Readonly<Record<string, string>>;
 }
 
-/** The settings that the example gives to Kafka's own client, with another place for the token. */
-function settingsFor(token: string): string {
+/** The settings that the example gives to Kafka's own client, with other places for its files. */
+function settingsFor({ token, ca }: { token: string; ca: string }): string {
   const resources = parseAllDocuments(readFileSync(path.join(root, EXAMPLE), "utf8"));
   const { data = {} } = resources.map((one) => one.toJS() as Resource).find(({ kind }) => kind === "ConfigMap") ?? {};
   const settings = data["client.properties"] ?? "";
   const [url] = /file:\/\/\/\S+/.exec(settings) ?? [];
   if (url === undefined) throw new Error(`${EXAMPLE} names no file with a token`);
-  return settings.replace(url, `file://${token}`);
+  return settings.replace(url, `file://${token}`).replace(/(?<=^ssl.truststore.location=).*/m, ca);
 }
 
 /**
@@ -38,13 +38,13 @@ export async function podLogin(classPath: Command): Promise<string | null> {
       path.join(site.folder, name),
     ) as [string, string, string];
     const oauth = { issuer: "kubernetes", audience: "orders", jwks: { keys: [maker.jwk] } };
-    const spec = { replicas: 1, listeners: [{ port: 9092, authentication: { oauth } }] };
+    const spec = { replicas: 1, listeners: [{ port: 9092, tls: {}, authentication: { oauth } }] };
     const metadata = { name: "orders" };
     writeFileSync(cluster, JSON.stringify(customResource("Cluster", metadata, spec)));
     const seconds = Math.floor(Date.now() / 1000);
     const claims = { iss: "kubernetes", aud: ["orders"], sub: "billing", iat: seconds, exp: seconds + 3600 };
     writeFileSync(token, maker.token(claims));
-    writeFileSync(config, settingsFor(token));
+    writeFileSync(config, settingsFor({ token, ca: path.join(site.folder, "tls", "ca.crt") }));
     await site.up("-f", cluster).ready();
     const allowed = `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=file://${token}`;
     const { file, args, env } = classPath;
