@@ -1,4 +1,4 @@
-import { readFileSync, rmSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
@@ -43,4 +43,16 @@ test("the User of a file has its rights and a folder to connect with, and keeps 
   expect(mounted("password")).not.toBe(password);
   for (const one of [password, mounted("password")]) expect(await topicsSeenWith(one)).toEqual(["orders"]);
   await expect(topicsSeenWith("wrong")).rejects.toThrow("invalid credentials");
+});
+
+test("the quickstart's User is applied on a secure cluster, and keeps a later start from opening it", async () => {
+  const quickstart = readFileSync("examples/quickstart.yaml", "utf8");
+  const file = path.join(site.folder, "secure.yaml");
+  writeFileSync(file, quickstart.replace("spec:", "spec:\n  security: Secure"));
+  const secure = await site.started("-f", file, "--port", "0");
+  expect(secure.err).toContain("user app: created");
+  expect(await site.stop(secure)).toBe(0);
+  const open = site.up("-f", "examples/quickstart.yaml");
+  expect(await open.exit()).toBe(1);
+  expect(open.err).toContain("(User app): Cluster quickstart has no listener that authenticates clients; add --secure");
 });
