@@ -47,7 +47,7 @@ interface Reading {
 }
 
 const TOPICS_PER_REQUEST = 500;
-const UNCLEAN_KEY = "unclean.leader.election.enable";
+export const UNCLEAN_KEY = "unclean.leader.election.enable";
 
 export const unknownBrokerFacts = (why: Unknown): BrokerFacts => ({ racks: why, topics: why, config: why, disks: why });
 

@@ -1,3 +1,5 @@
+import { type Fix, fixText } from "./fix.ts";
+
 /** A fact that could not be read. A check that needs it is "not checked", and never passes. */
 export class Unknown extends Error {}
 
@@ -9,19 +11,24 @@ export function known<T>(fact: Fact<T>): T {
   return fact;
 }
 
-export interface Finding {
+/** For a fact that only makes a fix more exact. */
+export const ifKnown = <T>(fact: Fact<T>): T | undefined => (fact instanceof Unknown ? undefined : fact);
+
+export interface Finding extends Fix {
   /** A warning is about a setting that some production clusters choose deliberately. */
   readonly severity: "failed" | "warning";
   readonly message: string;
   readonly consequence: string;
+  /** The steps, their commands and the effect on clients, in one line. */
   readonly fix: string;
 }
 
-export const failed = (message: string, consequence: string, fix: string): Finding => ({
+export const failed = (message: string, consequence: string, fix: Fix): Finding => ({
   severity: "failed",
   message,
   consequence,
-  fix,
+  fix: fixText(fix),
+  ...fix,
 });
 
 export const warning = (...texts: Parameters<typeof failed>): Finding => ({ ...failed(...texts), severity: "warning" });

@@ -1,99 +1,11 @@
-import { readFileSync } from "node:fs";
-import path from "node:path";
 import { expect, test } from "@jest/globals";
-import { parseAllDocuments } from "yaml";
 import { configSources } from "#contract/config-description.ts";
-import type { ClusterResource, TopicResource } from "../../operator/specs/custom-resources.ts";
-import { type BrokerFacts, type TopicFacts, unknownBrokerFacts } from "./broker-facts.ts";
-import { resultsOf, Unknown } from "./check.ts";
+import { unknownBrokerFacts } from "./broker-facts.ts";
+import { Unknown } from "./check.ts";
 import { KUBERNETES_CHECKS } from "./kubernetes-checks.ts";
-import { readResourceFacts } from "./kubernetes-facts.ts";
 import { LOCAL_CHECKS } from "./local-checks.ts";
-import { type Report, reportOf, reportText } from "./report.ts";
-
-const textOf = (file: string): string => readFileSync(path.join(import.meta.dirname, "../..", file), "utf8");
-const documentsOf = (file: string): unknown[] => parseAllDocuments(textOf(file)).map((one) => one.toJS());
-const [EXAMPLE, ORDERS] = documentsOf("examples/production.yaml") as [ClusterResource, TopicResource];
-const { objectStore, backup } = (documentsOf("examples/backup.yaml")[0] as ClusterResource).spec;
-
-const HEALTHY = {
-  ...Object.fromEntries(
-    ["Ready", "Reconciled", "RacksKnown", "Secured", "CertificatesValid", "BackupReady"].map((type) => [type, "True"]),
-  ),
-  Degraded: "False",
-};
-const CPU_LIMIT = { containers: [{ resources: { limits: { cpu: "1" } } }] };
-
-/** How a running cluster differs from the example with a backup. */
-interface Changes {
-  readonly spec?: object;
-  readonly status?: object;
-  readonly conditions?: Readonly<Record<string, string>>;
-  readonly topic?: Partial<TopicFacts>;
-  readonly brokers?: Partial<BrokerFacts>;
-  readonly brokerPod?: object;
-  readonly operator?: object;
-  /** By the end of a collection's path: its items, or an HTTP status. */
-  readonly api?: Readonly<Record<string, readonly object[] | number | "silent">>;
-}
-
-function clusterOf({ spec, status, conditions }: Changes): ClusterResource {
-  const listed = Object.entries({ ...HEALTHY, ...conditions }).map(([type, value]) => {
-    return { type, status: value, reason: "Reason", message: "Message." };
-  });
-  return {
-    metadata: { name: "production", namespace: "kafka", generation: 1 },
-    spec: { ...EXAMPLE.spec, objectStore, backup, ...spec },
-    status: { conditions: listed, observedGeneration: 1, lastHeartbeatTime: new Date().toISOString(), ...status },
-  } as unknown as ClusterResource;
-}
-
-/** Each node is in its own zone. */
-async function reportWith(changes: Changes): Promise<Report> {
-  const resource = clusterOf(changes);
-  const { replicas, brokersPerNode = 1 } = resource.spec;
-  const nodes = Array.from({ length: replicas }, (_, broker) => `node-${Math.floor(broker / brokersPerNode)}`);
-  const pod = { priorityClassName: "system-cluster-critical", containers: [{}] };
-  const operator = { spec: { replicas: 2, template: { spec: pod } }, status: { readyReplicas: 2 } };
-  const collections: NonNullable<Changes["api"]> = {
-    "kafka/pods": nodes.map((nodeName, id) => ({
-      metadata: { name: `production-broker-${id}` },
-      spec: { nodeName, containers: [{}], ...changes.brokerPod },
-    })),
-    "kafka/topics": [{ ...ORDERS, metadata: { ...ORDERS.metadata, namespace: "kafka" } }],
-    "v1/deployments": [{ metadata: { namespace: "system" }, ...operator, ...changes.operator }],
-    "v1/flowschemas": [{}],
-    "system/prometheusrules": [{}],
-    ...changes.api,
-  };
-  const deadline = new AbortController();
-  const ask = async (target: string) => {
-    const found = collections[target.split("?")[0]!.split("/").slice(-2).join("/")] ?? [];
-    if (found === "silent") return await new Promise<never>(() => setImmediate(() => deadline.abort()));
-    if (typeof found === "number") return { status: found, body: {}, message: "forbidden" };
-    return { status: 200, body: { items: found }, message: "" };
-  };
-  const config = new Map(Object.entries(resource.spec.config ?? {}).map(([key, value]) => [key, String(value)]));
-  const orders: TopicFacts = {
-    name: "orders",
-    assignments: [Array.from({ length: ORDERS.spec.replicationFactor! }, (_, index) => index * brokersPerNode)],
-    minIsr: Number(ORDERS.spec.config?.["min.insync.replicas"]),
-    unsyncedBy: [],
-    allowsUncleanElection: false,
-  };
-  const facts = {
-    ...(await readResourceFacts({ place: { namespace: "kafka", name: "production" }, resource, ask }, deadline.signal)),
-    racks: new Map(nodes.entries()),
-    topics: [{ ...orders, ...changes.topic }],
-    config,
-    disks: nodes.map((_, broker) => ({ broker, totalBytes: 100, freeBytes: 50 })),
-    ...changes.brokers,
-  };
-  return reportOf("kafka/production", resultsOf(KUBERNETES_CHECKS, facts));
-}
-
-const notPassed = ({ checks }: Report): string =>
-  checks.flatMap(({ name, result }) => (result === "passed" ? [] : `${name} ${result}`)).join(", ");
+import { type Report, reportText } from "./report.ts";
+import { type Changes, CPU_LIMIT, EXAMPLE, notPassed, reportWith, textOf } from "./testing/example-report.ts";
 
 test("examples/production.yaml passes every check once it has a backup", async () => {
   const report = await reportWith({});
@@ -170,8 +82,10 @@ test.each<[string, Changes, string]>([
 ])("%s", async (_, changes, expected) => {
   const report = await reportWith(changes);
   expect(notPassed(report)).toBe(expected);
-  const isComplete = (finding: object): boolean => Object.values(finding).every((text) => /^[^\n]+$/.test(text));
-  expect(report.checks.flatMap(({ findings }) => findings).filter((one) => !isComplete(one))).toEqual([]);
+  for (const { message, consequence, fix, clientEffect } of report.checks.flatMap(({ findings }) => findings)) {
+    expect([message, consequence, fix].filter((text) => !/^[^\n]+$/.test(text))).toEqual([]);
+    expect(fix).toContain(` Clients: ${clientEffect.text}`);
+  }
 });
 
 const syncingWith = async (changes: Changes) =>
@@ -181,10 +95,10 @@ test("each setting that keeps a topic unsynced gets its own fix", async () => {
   const { topic, dynamicDefaultBroker, staticBroker, default: old } = configSources;
   const check = await syncingWith({ topic: { unsyncedBy: [topic, dynamicDefaultBroker, staticBroker, old] } });
   expect(check?.findings.map(({ fix }) => fix)).toEqual([
-    expect.stringMatching(/the Topic's spec\.config.*configs unset --topic NAME flush\.messages`/),
+    expect.stringContaining(`patch tmt/orders --type=merge -p '{"spec":{"config":{"flush.messages":"1"}}}'`),
     expect.stringContaining("configs unset --broker all log.flush.interval.messages`"),
-    "Remove log.flush.interval.messages from the Cluster's spec.config.",
-    expect.stringMatching(/^Upgrade or remove .*configs set --broker all log\.flush\.interval\.messages=1`/),
+    expect.stringContaining("Remove log.flush.interval.messages from the Cluster's spec.config."),
+    expect.stringContaining("configs set --broker all log.flush.interval.messages=1`"),
   ]);
 });
 

@@ -1,11 +1,12 @@
-import type { V1Deployment, V1Pod } from "@kubernetes/client-node";
-import { collectionPath, selectorQuery } from "../../operator/adapters/kubernetes/paths.ts";
+import type { V1ClusterRole, V1Deployment, V1PersistentVolumeClaim, V1Pod } from "@kubernetes/client-node";
+import { collectionPath, objectPath, selectorQuery } from "../../operator/adapters/kubernetes/paths.ts";
+import type { KubernetesObject } from "../../operator/ports/kubernetes.ts";
 import type { ClusterResource, TopicResource } from "../../operator/specs/custom-resources.ts";
 import { CLUSTER_LABEL, namesOf } from "../../operator/specs/naming.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import type { FoundCluster } from "../client/kubernetes/kubernetes-access.ts";
 import { type BrokerFacts, readBrokerFacts } from "./broker-facts.ts";
-import { type Fact, Unknown } from "./check.ts";
+import { type Fact, known, Unknown } from "./check.ts";
 import { READ_TIMEOUT_MS, readFact } from "./read-fact.ts";
 
 export interface ResourceFacts {
@@ -17,6 +18,13 @@ export interface ResourceFacts {
   readonly operator: Fact<V1Deployment>;
   readonly hasFlowSchema: Fact<boolean>;
   readonly hasAlertRules: Fact<boolean>;
+  /** This fact and the following ones decide only which fix is printed. */
+  readonly hasPrometheusCrds: Fact<boolean>;
+  readonly nodes: Fact<readonly KubernetesObject[]>;
+  /** The PersistentVolume of broker 0. */
+  readonly firstVolume: Fact<KubernetesObject>;
+  /** From the chart's ClusterRoles, as "VERB RESOURCE". Null if the chart creates no roles. */
+  readonly operatorPermissions: Fact<readonly string[] | null>;
 }
 
 export type KubernetesFacts = ResourceFacts & BrokerFacts;
@@ -24,6 +32,8 @@ export type KubernetesFacts = ResourceFacts & BrokerFacts;
 type Api = Pick<FoundCluster, "place" | "resource" | "ask">;
 type Labels = Readonly<Record<string, string>>;
 
+const RBAC_PATH = "/apis/rbac.authorization.k8s.io/v1";
+const PROMETHEUS_PATH = "/apis/monitoring.coreos.com/v1";
 const PAGE_SIZE = "500";
 /** The chart puts it on all of its objects. */
 const CHART_LABELS = { "app.kubernetes.io/name": "tidemark-operator" };
@@ -42,6 +52,23 @@ async function list<T>({ ask }: Api, path: string, labels?: Labels): Promise<T[]
     next = page.metadata?.continue ?? "";
   } while (next !== "");
   return pages.flat();
+}
+
+/** Null if the API server does not have it. @throws Unknown */
+async function get<T>({ ask }: Api, path: string): Promise<T | null> {
+  const { status, body, message } = await ask(path);
+  if (status === 404) return null;
+  if (status !== 200) throw new Unknown(message);
+  return body as T;
+}
+
+async function firstVolumeOf(api: Api): Promise<KubernetesObject> {
+  const { namespace, name: cluster } = api.place;
+  const path = objectPath({ kind: "PersistentVolumeClaim", namespace, name: namesOf(cluster).claim(0) });
+  const name = (await get<V1PersistentVolumeClaim>(api, path))?.spec?.volumeName;
+  if (name === undefined) throw new Unknown("its PVC is not bound");
+  const volume = await get<KubernetesObject>(api, objectPath({ kind: "PersistentVolume", namespace: "", name }));
+  return known(volume ?? new Unknown("it does not exist"));
 }
 
 async function brokerPodsOf(api: Api): Promise<V1Pod[]> {
@@ -77,24 +104,49 @@ async function operatorOf(api: Api): Promise<V1Deployment> {
   throw new Unknown(`no Deployment of the chart watches namespace ${namespace}`);
 }
 
+/** The objects of the operator's release in a collection, whose path may depend on the release's namespace. */
+async function ofRelease<T>(api: Api, { metadata }: V1Deployment, pathIn: (namespace: string) => string): Promise<T[]> {
+  const { namespace = "", labels = {} } = metadata ?? {};
+  const instance = "app.kubernetes.io/instance";
+  return await list<T>(api, pathIn(namespace), { ...CHART_LABELS, [instance]: labels[instance] ?? "" });
+}
+
+async function permissionsOf(api: Api, operator: V1Deployment): Promise<string[] | null> {
+  const roles = await ofRelease(api, operator, (namespace) => `${RBAC_PATH}/namespaces/${namespace}/roles`);
+  if (roles.length === 0) return null;
+  const clusterRoles = await ofRelease<V1ClusterRole>(api, operator, () => `${RBAC_PATH}/clusterroles`);
+  // A release in another namespace can have the same name.
+  const own = clusterRoles.find(
+    ({ metadata }) => metadata?.name === `tidemark-operator-${operator.metadata?.namespace}`,
+  );
+  return (own?.rules ?? []).flatMap(({ verbs, resources = [] }) =>
+    verbs.flatMap((verb) => resources.map((resource) => `${verb} ${resource}`)),
+  );
+}
+
 export async function readResourceFacts(api: Api, deadline: AbortSignal): Promise<ResourceFacts> {
   const operator = operatorOf(api);
-  const isInstalled = async (pathIn: (namespace: string) => string): Promise<boolean> => {
-    const { namespace = "", labels = {} } = (await operator).metadata ?? {};
-    const instance = "app.kubernetes.io/instance";
-    return (await list(api, pathIn(namespace), { ...CHART_LABELS, [instance]: labels[instance] ?? "" })).length > 0;
-  };
+  const isInstalled = async (pathIn: (namespace: string) => string): Promise<boolean> =>
+    (await ofRelease(api, await operator, pathIn)).length > 0;
   const flowSchemas = (): string => "/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas";
-  const rules = (namespace: string): string => `/apis/monitoring.coreos.com/v1/namespaces/${namespace}/prometheusrules`;
-  const [brokerPods, topicResources, deployment, hasFlowSchema, hasAlertRules] = await Promise.all([
-    readFact("the brokers' pods", brokerPodsOf(api), deadline),
-    readFact("the Topics", topicResourcesOf(api), deadline),
-    readFact("the operator's Deployment", operator, deadline),
-    readFact("the operator's FlowSchemas", isInstalled(flowSchemas), deadline),
-    readFact("the operator's PrometheusRule", isInstalled(rules), deadline),
-  ]);
-  const found = { brokerPods, topicResources, operator: deployment, hasFlowSchema, hasAlertRules };
-  return { nowMs: Date.now(), cluster: api.resource, ...found };
+  const rules = (namespace: string): string => `${PROMETHEUS_PATH}/namespaces/${namespace}/prometheusrules`;
+  const hasPrometheusCrds = async (): Promise<boolean> => (await get(api, PROMETHEUS_PATH)) !== null;
+  const permissions = async (): Promise<string[] | null> => permissionsOf(api, await operator);
+  const read = <T>(what: string, reading: Promise<T>): Promise<Fact<T>> => readFact(what, reading, deadline);
+  const readings = {
+    brokerPods: read("the brokers' pods", brokerPodsOf(api)),
+    topicResources: read("the Topics", topicResourcesOf(api)),
+    operator: read("the operator's Deployment", operator),
+    hasFlowSchema: read("the operator's FlowSchemas", isInstalled(flowSchemas)),
+    hasAlertRules: read("the operator's PrometheusRule", isInstalled(rules)),
+    hasPrometheusCrds: read("the Prometheus operator's CRDs", hasPrometheusCrds()),
+    nodes: read("the nodes", list<KubernetesObject>(api, collectionPath("Node", null))),
+    firstVolume: read("the volume of broker 0", firstVolumeOf(api)),
+    operatorPermissions: read("the operator's roles", permissions()),
+  };
+  const found = await Promise.all(Object.entries(readings).map(async ([key, reading]) => [key, await reading]));
+  const facts = Object.fromEntries(found) as { [Key in keyof typeof readings]: Awaited<(typeof readings)[Key]> };
+  return { nowMs: Date.now(), cluster: api.resource, ...facts };
 }
 
 export async function readKubernetesFacts(api: Api, options: ClientOptions): Promise<KubernetesFacts> {

@@ -37,7 +37,9 @@ test("a single broker gets findings, and no advice for Kubernetes", async () => 
   const { code, out } = await plain.told("doctor");
   expect(code).toBe(3);
   expect(out).toMatch(/^passed +health /);
-  expect(out).toMatch(/\nFAILED +min-isr .*\n +One failed broker would take orders offline .*\n +Fix: Scale to 3 /);
+  expect(out).toMatch(
+    /\nFAILED +min-isr .*\n +One failed broker would take orders offline .*\n +Fix, step 1: Scale to 3 /,
+  );
   expect(out).toMatch(/\npassed +syncing .*\nwarning +security .*\nFAILED +backup /s);
   expect(out).toContain(`tidemark up --data ${plain.folder} --secure`);
   expect(out).not.toMatch(/spec\.|kube|chart|operator|\bpod|\bnode|zone|not checked {2}/i);
@@ -50,6 +52,9 @@ test("a single broker gets findings, and no advice for Kubernetes", async () => 
     { severity: "failed", message: expect.stringContaining(" in orders: the topic sets flush.messages") },
     { severity: "failed", fix: expect.stringContaining("configs unset --broker all") },
   ]);
+  // The printed command names the cluster itself.
+  const [command] = (await syncingAt(plain))[0]!.steps[0]!.commands;
+  expect(command).toBe(`tidemark configs set --topic orders flush.messages=1 --data ${plain.folder}`);
   await plain.told("configs", "set", "--topic", "orders", "flush.messages=1");
   await until(async () => (await syncingAt(plain)).length === 0);
 
