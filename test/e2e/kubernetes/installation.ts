@@ -48,6 +48,8 @@ async function removeEarlier(kube: Kube): Promise<void> {
     "disasters-team",
     "doomed",
     "drained",
+    "doctor-default",
+    "doctor-risky",
     "applied-again",
     "azure",
     "backed-up",

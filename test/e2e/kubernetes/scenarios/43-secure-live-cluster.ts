@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { Kafka, logLevel } from "kafkajs";
 import { customResource } from "../../../harness/custom-resource.ts";
 import { until } from "../../../harness/kubernetes/shell.ts";
 import type { Context } from "../context.ts";
 import { OwnAuthority } from "../own-authority.ts";
 import { clientOf, type Settings, shownBy } from "../secured-client.ts";
+import { PACE_MS, servingTopic } from "../serving-application.ts";
 
 export const name = "the documented steps secure a live cluster and replace its CAs without a client error";
 
@@ -14,8 +14,6 @@ const TOPIC = "orders";
 const DOMAIN = `${CLUSTER.name}-brokers.${namespace}.svc`;
 const HOSTS = [0, 1, 2].map((broker) => `${CLUSTER.name}-broker-${broker}.${DOMAIN}`);
 const PORTS = { old: 9092, secure: 9093, mutual: 9094 };
-/** Between two records or handshakes: it bounds the load. */
-const PACE_MS = 50;
 
 /** A key pair and its CA, as in a Secret. */
 interface Files {
@@ -42,38 +40,8 @@ async function fromNewAuthority(): Promise<Files> {
   }
 }
 
-/** Produces and consumes as an application does, with retries, while `act` runs. Throws the first client error. */
-async function serving({ port, settings }: Client, act: () => Promise<void>): Promise<number> {
-  const retry = { retries: 12, initialRetryTime: 100, maxRetryTime: 3000 };
-  const brokers = bootstrapAt(port).split(",");
-  const kafka = new Kafka({ ...settings, brokers, retry, connectionTimeout: 5000, logLevel: logLevel.NOTHING });
-  const consumer = kafka.consumer({ groupId: `app-${port}-${Date.now()}`, maxWaitTimeInMs: 200 });
-  const producer = kafka.producer({ allowAutoTopicCreation: false });
-  const unread = new Set<string>();
-  let failure: unknown = null;
-  let [sent, isOver] = [0, false];
-  consumer.on(consumer.events.CRASH, ({ payload }) => (failure ??= payload.restart ? null : payload.error));
-  const produce = async (): Promise<void> => {
-    while (!isOver && failure === null) {
-      const value = `${port} ${Date.now()} ${sent++}`;
-      unread.add(value);
-      await producer.send({ topic: TOPIC, acks: -1, messages: [{ value }] });
-      await sleep(PACE_MS);
-    }
-  };
-  try {
-    await Promise.all([producer.connect(), consumer.connect()]);
-    await consumer.subscribe({ topic: TOPIC, fromBeginning: true });
-    await consumer.run({ eachMessage: async ({ message }) => void unread.delete(String(message.value)) });
-    await Promise.all([produce(), act().finally(() => (isOver = true))]);
-    await until("the consumer has read every record", () => unread.size === 0 || failure !== null);
-    if (failure !== null) throw new Error(`the consumer at port ${port} failed`, { cause: failure });
-    return sent;
-  } finally {
-    isOver = true;
-    await Promise.all([producer.disconnect(), consumer.disconnect()]);
-  }
-}
+const serving = ({ port, settings }: Client, act: () => Promise<void>): Promise<number> =>
+  servingTopic({ brokers: bootstrapAt(port).split(","), settings, topic: TOPIC }, act);
 
 async function isRejected({ port, settings }: Client): Promise<boolean> {
   const admin = clientOf(bootstrapAt(port), settings).admin();

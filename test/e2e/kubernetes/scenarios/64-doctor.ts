@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -11,9 +10,11 @@ import { root } from "../../../harness/root.ts";
 import { startBridgedStore } from "../bridged-store.ts";
 import { freezeContainer, killContainer } from "../containers.ts";
 import type { Context } from "../context.ts";
+import { followDoctor } from "../doctor-fixes.ts";
+import { doctorOf, namesWith } from "../doctor-runs.ts";
 import { GROUP, type Kube, type Resource } from "../kube.ts";
 
-export const name = "production's example passes `doctor`; an administrator and a read-only user collect bundles";
+export const name = "`doctor`'s fixes work as printed; production's example passes; two users collect bundles";
 export { installSeaweedFs as download } from "../../../harness/object-store/seaweedfs.ts";
 
 const CLUSTER = { namespace: "examined", name: "production" };
@@ -67,19 +68,7 @@ async function writeReaderKubeconfig(kube: Kube, file: string): Promise<void> {
   writeFileSync(file, JSON.stringify({ ...config, users }), { mode: 0o600 });
 }
 
-function doctor<T>(kubeconfig: string, ...args: string[]): Promise<{ code: unknown; json: T }> {
-  const where = ["--cluster", `${namespace}/${CLUSTER.name}`, "--kubeconfig", kubeconfig];
-  const all = [path.join(root, "cli/main.ts"), "doctor", "--json", ...where, ...args];
-  return new Promise((resolve, reject) => {
-    execFile(process.execPath, all, { timeout: 120_000 }, (error, out, err) => {
-      if (out === "") reject(new Error(`doctor ${args.join(" ")}: ${err.trim().split("\n").at(-1)}`));
-      else resolve({ code: error?.code ?? 0, json: JSON.parse(out) as T });
-    });
-  });
-}
-
-const namesWith = ({ checks }: Report, wanted: string): string =>
-  checks.flatMap((check) => (check.result === wanted ? check.name : [])).join(" ");
+const doctor = doctorOf(CLUSTER);
 
 async function checksAsAdministrator({ kubeconfigFile }: Kube): Promise<void> {
   const passes = async (): Promise<boolean> => {
@@ -169,7 +158,9 @@ async function worksWithFailedBroker(kube: Kube, directory: string): Promise<voi
   assert.ok(textOf("logs/production-broker-0.previous.log").includes('"level"'), "the previous log has no entry");
 }
 
-export async function run({ kube }: Context): Promise<string> {
+export async function run(context: Context): Promise<string> {
+  const { kube } = context;
+  const followed = await followDoctor(context);
   const directory = mkdtempSync(path.join(tmpdir(), "tidemark-doctor-"));
   const readerKubeconfig = path.join(directory, "reader.kubeconfig");
   const store = await startBridgedStore();
@@ -186,7 +177,7 @@ export async function run({ kube }: Context): Promise<string> {
     // The profile must not have fenced or demoted its broker.
     await kube.condition("Cluster", CLUSTER, { type: "Degraded", status: "False", limitMs: 1000 });
     await worksWithFailedBroker(kube, directory);
-    return `${all} files for the administrator, ${readable} for the read-only user, no value of a Secret`;
+    return `${followed}; ${all} files for the administrator, ${readable} for the read-only user, no value of a Secret`;
   } finally {
     await kube.core.deleteNamespace({ name: namespace });
     await store.stop();
