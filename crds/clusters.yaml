@@ -1237,10 +1237,14 @@ spec:
                                   maxLength: 256
                               prefix:
                                 type: string
-                                description: Prepended to the user and group names of tokens, such as "sso:". Without it, a token gets the ACLs of a
-                                  password user with the same name.
+                                description: Prepended to the user and group names of tokens, such as "sso:". A token is rejected if the resulting name
+                                  belongs to a user with a password or a certificate.
                                 minLength: 1
                                 maxLength: 64
+                              allowNameCollisions:
+                                type: boolean
+                                description: Accepts a token whose user has a password or a certificate, for a migration between these methods. The
+                                  token gets that user's ACLs. Requires brokers of 0.8.0 or later.
                               requiredClaims:
                                 type: object
                                 description: 'Values that a token must have, such as {hd: example.org, email_verified: "true"}. Booleans and numbers are
@@ -4547,8 +4551,9 @@ spec:
                       default: true
                 networkPolicy:
                   type: object
-                  description: "NetworkPolicy: the Kafka and HTTP API ports are open to all; port 8081 only to brokers, the operator and
-                    Prometheus. networkPolicyPeers in listeners, http and monitoring replace these sources."
+                  description: "NetworkPolicy: the listeners admit all sources, the HTTP API those of the listeners, and port 8081 only
+                    brokers, the operator and Prometheus. networkPolicyPeers in listeners, http and monitoring replace
+                    these sources."
                   default:
                     enabled: true
                   x-kubernetes-preserve-unknown-fields: true
@@ -4835,7 +4840,8 @@ spec:
                               maxLength: 249
                           allow:
                             type: array
-                            description: Operations that Users may be granted on these resources. If omitted, all.
+                            description: Operations that Users may be granted on these resources. If omitted, Read, Write and Describe on topics,
+                              and all operations on groups and transactional ids.
                             minItems: 1
                             maxItems: 9
                             items:

@@ -46,7 +46,7 @@ spec:
         'spec.listeners[].tls': ['secretName', 'issuerRef', 'hosts'],
         'spec.listeners[].tls.issuerRef': ['name', 'kind', 'group'],
         'spec.listeners[].authentication': ['mechanisms', 'oauth', 'certificates', 'plainWithoutTls', 'serviceAccounts'],
-        'spec.listeners[].authentication.oauth': ['issuer', 'audience', 'allowMissingAudience', 'usernameClaim', 'groupsClaim', 'prefix', 'requiredClaims', 'jwksUrl', 'proxyUrl', 'localUrl', 'authorities', 'jwks'],
+        'spec.listeners[].authentication.oauth': ['issuer', 'audience', 'allowMissingAudience', 'usernameClaim', 'groupsClaim', 'prefix', 'allowNameCollisions', 'requiredClaims', 'jwksUrl', 'proxyUrl', 'localUrl', 'authorities', 'jwks'],
         'spec.listeners[].authentication.certificates': ['mode', 'authorities', 'mappingRules'],
         'spec.listeners[].authentication.serviceAccounts': [],
         'spec.listeners[].networkPolicyPeers[]': ['namespaceSelector', 'podSelector', 'ipBlock'],

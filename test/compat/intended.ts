@@ -53,6 +53,36 @@ export const corrected: readonly Corrected[] = [
     test: "test/e2e/kubernetes/reachable-records.test.ts",
   },
   {
+    title: "A mirror adds no protected topic to a target that does not enforce ACLs",
+    reason: "Anonymous clients could read the copy of a topic that had ACLs.",
+    test: "test/e2e/mirror-open-target.test.ts",
+  },
+  {
+    title: "New data directories and segments are closed to other users",
+    reason: "Every user of the machine could read the records.",
+    test: "test/e2e/file-modes.test.ts",
+  },
+  {
+    title: "A token cannot name a user that has a password or a certificate",
+    reason: "A person named like an application got its ACLs.",
+    test: "broker/security/authentication.test.ts",
+  },
+  {
+    title: "A tenant's `access` entry without `allow` grants only Read, Write and Describe on topics",
+    reason: "A tenant could delete a topic that was shared with it.",
+    test: "operator/reconcilers/user/user-plan.test.ts",
+  },
+  {
+    title: "The Deny ACLs of a tenant's User always apply",
+    reason: "A User got access that its own Deny excluded.",
+    test: "operator/reconcilers/user/user-plan.test.ts",
+  },
+  {
+    title: "A tenant's new User cannot take a name inside a listener's `prefix`",
+    reason: "A tenant could lock out a person who authenticates with a token.",
+    test: "operator/reconcilers/user/user-plan.test.ts",
+  },
+  {
     title: "The npm package and a clone need Node 26 or later",
     reason: "Older versions ran brokers without sendfile and syncfs, or downloaded another Node at run time.",
     test: "package/check.ts",

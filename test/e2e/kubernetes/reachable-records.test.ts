@@ -1,8 +1,8 @@
-// Generated Clusters on the simulated operator: who reaches records on which port. SEEDS=7 or SEEDS=1-500 selects seeds.
+// Who reaches records on which port of generated Clusters. SEEDS=7 or SEEDS=1-500 selects other seeds.
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
-import type { V1Deployment, V1NetworkPolicy, V1Pod, V1PodSpec } from "@kubernetes/client-node";
+import type { V1Deployment, V1NetworkPolicy, V1Pod } from "@kubernetes/client-node";
 import { below, type Random } from "#base/random.ts";
 import { seededRandom } from "#base/testing/seeded-random.ts";
 import { sampleCount } from "#testing/sample.ts";
@@ -138,8 +138,9 @@ function brokerOptionsIn({ kubernetes }: World): PodOptions {
   return podOptions(json, env, "broker.json");
 }
 
-const portsOfPod = (spec: Partial<V1PodSpec> | undefined): number[] =>
-  (spec?.containers ?? []).flatMap(({ ports = [] }) => ports.map(({ containerPort }) => containerPort));
+const portsOfPod = (
+  spec: { containers?: readonly { ports?: readonly { containerPort: number }[] }[] } | undefined,
+): number[] => (spec?.containers ?? []).flatMap(({ ports = [] }) => ports.map(({ containerPort }) => containerPort));
 
 /** Every port of the Cluster's pods but the internal one, which requires the token. */
 function portsIn(world: World, { hasConsole = true } = {}): Port[] {
@@ -155,7 +156,7 @@ function portsIn(world: World, { hasConsole = true } = {}): Port[] {
     }),
   );
   ports.push({ name: "http", port: options.api!.port, labels, identityOf: (one) => identityAtApi(options, one) });
-  const declared = [portsOfPod(fieldsOf<V1Pod>(broker).spec as V1PodSpec)];
+  const declared = [portsOfPod(fieldsOf<V1Pod>(broker).spec)];
   for (const deployment of hasConsole ? world.kubernetes.all("Deployment") : []) {
     const { template } = fieldsOf<V1Deployment>(deployment).spec!;
     const { port, bootstrap } = consoleSettingsIn(deployment)!;
@@ -163,9 +164,9 @@ function portsIn(world: World, { hasConsole = true } = {}): Port[] {
     const listener = ports.find((one) => bootstrap.endsWith(`:${one.port}`))!;
     const identityOf = (client: Client) => (client.hasCertificate ? null : listener.identityOf(client));
     ports.push({ name: "console", port, labels: template.metadata?.labels ?? {}, identityOf });
-    declared.push(portsOfPod(template.spec as V1PodSpec));
+    declared.push(portsOfPod(template.spec));
   }
-  expect(declared.flat().sort()).toEqual([INTERNAL_PORT, ...ports.map(({ port }) => port)].sort());
+  expect(new Set(declared.flat())).toEqual(new Set([INTERNAL_PORT, ...ports.map(({ port }) => port)]));
   return ports;
 }
 

@@ -7,7 +7,7 @@ import { World } from "../../testing/world.ts";
 import { routeStateOf } from "./route-status.ts";
 
 const INTERNAL = { name: "internal", port: 9092 };
-const EDGE = { name: "edge", security: "Open", port: 9094, tls: {} };
+const EDGE = { name: "edge", security: "Open", port: 9094, tls: {} } as const;
 const GATEWAY = { name: "public", namespace: "infra" };
 const ACCEPTED = { type: "Accepted", status: "True" };
 const REJECTED = { type: "Accepted", status: "False", reason: "NotAllowedByListeners", message: "denied" };

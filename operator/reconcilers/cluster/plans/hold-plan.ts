@@ -1,5 +1,6 @@
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import { authenticationProblems } from "../../../resources/authentication-problems.ts";
+import type { SecurityLevel } from "../../../resources/cluster-security.ts";
 import { podAdditionsProblem } from "../../../resources/pod-additions.ts";
 import { unknownFieldIn } from "../../../resources/unknown-fields.ts";
 import type { SpecContext } from "../../../specs/context.ts";
@@ -29,7 +30,6 @@ import {
 } from "../../../specs/source-restrictions.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 import { type Action, apply, identityOf } from "../actions/actions.ts";
-import type { ClusterMemory } from "../observation/cluster-observed.ts";
 import { securityIn } from "../security/default-security.ts";
 import { type ExposureInput, exposureProblem } from "../security/exposure-hold.ts";
 import { type RunningProtection, runningProtectionOf } from "../security/running-protection.ts";
@@ -41,7 +41,8 @@ import type { Claim } from "./storage-plan.ts";
 /* The operator fails closed: it does not apply a spec that may have been pruned or mistyped (ADR 36). */
 
 export interface HoldInput extends StoreHoldInput, ExposureInput {
-  readonly memory: Pick<ClusterMemory, "security">;
+  /** `security`: the level that applies while the spec omits it; null: not known yet. */
+  readonly memory: { readonly security: SecurityLevel | null };
   readonly tokenSecret: KubernetesObject | null;
   readonly claims: readonly Claim[];
 }

@@ -44,8 +44,8 @@ export function defaultSecurityOf(evidence: SecurityEvidence): DefaultSecurity |
  * Null if no pod has a known configuration.
  */
 function levelOfPods({ cluster, brokers }: SecurityEvidence): SecurityLevel | null {
-  if (brokers?.configMap == null) return null;
-  const { pods, configMap } = brokers;
+  const { pods = [], configMap = null } = brokers ?? {};
+  if (configMap === null) return null;
   // The pods of a deleted Cluster of this name are about to be deleted too.
   if (![null, cluster.metadata.uid].includes(ownerUidOf(configMap))) return null;
   const hashes = new Set(pods.flatMap(({ configHash, isTerminating }) => (isTerminating ? [] : (configHash ?? []))));
