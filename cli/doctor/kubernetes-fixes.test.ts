@@ -186,6 +186,20 @@ test("the fix for security never stops enforcing ACLs, and does not guess an ext
   expect((await securityOf({ console: { plaintext: true } })).fix).toMatch(/^Remove from spec\.console: plaintext\./);
 });
 
+test.each([
+  [[{ port: 1, authentication: { serviceAccounts: {} } }]],
+  [[{ port: 1, advertisedHost: "{nodeIp}" }]],
+  [[{ port: 1 }, { name: "cloud", port: 2, type: "loadbalancer", security: "Secure" }]],
+])("no printed patch replaces %j, whose clients a password listener may not serve", async (listeners) => {
+  const { fix, commands } = await securityOf({ security: "Open", listeners });
+  expect([fix, commands]).toEqual([expect.stringContaining("a secure counterpart"), []]);
+});
+
+test("the Users of a listener without TLS must name the secure one", async () => {
+  const { fix } = await securityOf({ security: "Open", listeners: [{ port: 1, authentication: {} }] });
+  expect(fix).toContain("Set spec.listener of every User");
+});
+
 test("the printed commands reach the checked cluster, and each note is printed once", async () => {
   const report = addressedReport(await reportWith(quickstart()), { kubeconfig: "my config", context: "$(x)'" });
   const text = reportText(report);

@@ -1,4 +1,5 @@
-import { listenersOf } from "../../operator/specs/broker-json.ts";
+import { type Listener, listenersOf } from "../../operator/specs/broker-json.ts";
+import { acceptsLogin, passwordMechanismOf } from "../../operator/specs/component-listener.ts";
 import { HTTP_ENDPOINT } from "../../operator/specs/listener-endpoints.ts";
 import { type PortProtection, protectionOf } from "../../operator/specs/protection.ts";
 import { isExternal } from "../../operator/specs/services.ts";
@@ -66,12 +67,38 @@ const expectListener = ({ index, port }: Gaps["listeners"][number]): object => (
 const patchStep = (facts: ResourceFacts, text: string, operations: readonly object[]): Step =>
   awaited(facts, changeStep(text, onCluster(facts, "patch", "--type=json", "-p", JSON.stringify(operations))));
 
-/** The administrator must decide on the addresses and the peers of the listener that replaces such a one. */
-const hasCustomListener = ({ cluster }: ResourceFacts, { listeners }: Gaps): boolean =>
-  listeners.some(({ index }) => {
-    const listener = listenersOf(cluster)[index]!;
-    return isExternal(listener) || listener.networkPolicyPeers !== undefined || listener.name === NEW_LISTENER;
-  });
+/** Whether the listener `secure` would serve the same clients, once they have passwords and trust the Cluster's CA. */
+function isOrdinary(listener: Listener): boolean {
+  const { networkPolicyPeers, advertisedHost, advertisedPort, tls = {}, authentication = {} } = listener;
+  const { oauth, serviceAccounts, certificates } = authentication;
+  const custom = [networkPolicyPeers, advertisedHost, advertisedPort, oauth, serviceAccounts, certificates];
+  return !isExternal(listener) && Object.keys(tls).length === 0 && custom.every((one) => one === undefined);
+}
+
+const servesEveryUser = (listener: Listener): boolean =>
+  listener.tls !== undefined &&
+  acceptsLogin(listener) &&
+  passwordMechanismOf(listener) !== null &&
+  !isExternal(listener) &&
+  listener.networkPolicyPeers === undefined;
+
+/** The administrator must decide on the addresses, peers and authentication of the old listeners' successors. */
+function hasCustomListener({ cluster }: ResourceFacts, { listeners, hasSecureListener }: Gaps): boolean {
+  const all = listenersOf(cluster);
+  if (listeners.length > 0 && hasSecureListener && !all.some(servesEveryUser)) return true;
+  return listeners.some(({ index, name }) => !isOrdinary(all[index]!) || name === NEW_LISTENER);
+}
+
+function moveClients({ listeners }: Gaps): string {
+  if (!listeners.some(({ authentication }) => authentication)) return MOVE_CLIENTS;
+  const first = "Set spec.listener of every User to the secure listener, because its Secret names the old one.";
+  return `${first} ${MOVE_CLIENTS} That metric does not show clients that still authenticate on the old listener.`;
+}
+
+const mirrorNotes = ({ cluster: { spec } }: ResourceFacts): string[] =>
+  spec.mirror === undefined
+    ? []
+    : ["Until ACLs are enforced, the mirror adds no topic of a source that has an authorizer."];
 
 function firstStep(facts: ResourceFacts, gaps: Gaps): Step {
   const { listeners, hasSecureListener, isHttpOpen, authorization } = gaps;
@@ -132,10 +159,10 @@ export function securityFix(facts: ResourceFacts): Fix {
   const ofConsole = consoleSteps(facts, gaps);
   if (!gaps.hasSecureListener || gaps.authorization === "None") {
     const last = `Run doctor again for the last step, which ends the exceptions (${GUIDE}).`;
-    return fixOf(TWO_ROLLS, firstStep(facts, gaps), MOVE_CLIENTS, last);
+    return fixOf(TWO_ROLLS, firstStep(facts, gaps), moveClients(gaps), ...mirrorNotes(facts), last);
   }
   if (gaps.listeners.length > 0 || gaps.isHttpOpen || gaps.authorization === "Report") {
-    return fixOf(LAST_ROLL, MOVE_CLIENTS, ...ofConsole, lastStep(facts, gaps));
+    return fixOf(LAST_ROLL, moveClients(gaps), ...ofConsole, lastStep(facts, gaps));
   }
   if (ofConsole.length > 0) return fixOf(CONSOLE_RESTART, ...ofConsole);
   return fixOf(LAST_ROLL, "The spec is secure, but not yet in effect. Wait, and follow the condition Progressing.");
