@@ -236,7 +236,9 @@ export class ReconciledMirror {
 
 function enforcesAcls(served: ClusterResource, brokers: RunningBrokers): boolean {
   const { groups, template } = runningProtectionOf(brokers);
-  const all = [protectionOf(served), template, ...groups.map(({ protection }) => protection)];
+  // The StatefulSet is absent while it is recreated for larger volumes, which must not restart the mirror.
+  const next = brokers.statefulSet === null ? [] : [template];
+  const all = [protectionOf(served), ...next, ...groups.map(({ protection }) => protection)];
   return all.every((one) => one !== null && restrictsEveryClient(one));
 }
 
