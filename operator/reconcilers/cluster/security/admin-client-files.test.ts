@@ -90,6 +90,11 @@ test("a Secret that was created beforehand keeps its password and its other keys
 
 test.each([
   ["is immutable", { immutable: true }, {}],
+  [
+    "External Secrets manages",
+    {},
+    { labels: { ...labelsOf("shop"), "reconcile.external-secrets.io/managed": "true" } },
+  ],
   ["another controller owns", {}, { ownerReferences: [{ apiVersion: "x/v1", kind: "Vault", name: "v", uid: "1" }] }],
 ])("a Secret that %s gives the password, and is not changed", async (_, fields, metadata) => {
   const world = await started(SECURE, withOwnSecret(fields, metadata));

@@ -17,9 +17,12 @@ interface ClientFilesOptions {
   readonly secret: KubernetesObject;
 }
 
-/** A controller that owns the Secret, such as External Secrets, would revert each write, in an endless loop. */
-const isWritable = (secret: KubernetesObject): boolean =>
-  secret["immutable"] !== true && (secret.metadata.ownerReferences ?? []).every(({ kind }) => kind === "Cluster");
+/** External Secrets sets it also where it sets no owner. */
+const EXTERNAL_SECRETS_LABEL = "reconcile.external-secrets.io/managed";
+
+/** A controller that manages the Secret would revert each write, in an endless loop. */
+const isWritable = ({ immutable, metadata: { labels = {}, ownerReferences = [] } }: KubernetesObject): boolean =>
+  immutable !== true && !(EXTERNAL_SECRETS_LABEL in labels) && ownerReferences.every(({ kind }) => kind === "Cluster");
 
 /**
  * Gives the admin's Secret the client files of a User's Secret.
