@@ -29,10 +29,14 @@ nodes:
   - role: worker
 `;
 
+const OPEN_QUICKSTART = "if this fails because the Cluster quickstart is open, set its spec.security to Secure";
+
 export interface Step {
   readonly command: string;
   readonly args: readonly string[];
   readonly input?: string;
+  /** Printed before the command. */
+  readonly note?: string;
   /** The command is repeated until this accepts its output. */
   readonly awaited?: { readonly what: string; isIn(output: string): boolean };
 }
@@ -116,7 +120,10 @@ export function steps(options: KindOptions): Step[] {
     rollout,
     kubectl("wait", "--for=condition=Reconciled", "--timeout=5m", "cluster.tidemark.dev/quickstart"),
     kubectl("wait", "--for=condition=Reconciled", "--timeout=2m", "topic.tidemark.dev/cities"),
-    kubectl("wait", "--for=condition=Ready", "--timeout=2m", "user.tidemark.dev/app"),
+    {
+      ...kubectl("wait", "--for=condition=Ready", "--timeout=2m", "user.tidemark.dev/app"),
+      ...((isThere || !makesCluster) && { note: OPEN_QUICKSTART }),
+    },
     { ...tidemark("produce", "cities"), input: "hello\n" },
     tidemark("consume", "cities", "--from-time", "-1m"),
     helm("test", NAME, "--timeout=240s"),
@@ -195,7 +202,8 @@ async function main(): Promise<void> {
   if (nodeImage !== "" && (options.isThere || !makesCluster)) {
     print("kind: NODE_IMAGE is ignored, because the cluster exists already");
   }
-  for (const { command, args, input = "", awaited } of steps(options)) {
+  for (const { command, args, input = "", awaited, note } of steps(options)) {
+    if (note !== undefined) print(`kind: ${note}`);
     print(`${command} ${args.join(" ")}`);
     if (awaited === undefined) run(command, args, { input, stdio: ["pipe", "inherit", "inherit"] });
     else await until(awaited.what, async () => awaited.isIn(run(command, args)), WAIT);
