@@ -22,7 +22,7 @@ const meta = (cluster: ClusterResource, name: string) => ({
 const tcp = (port: number): object => ({ port, protocol: "TCP" });
 
 /** The listeners and the HTTP API with their peers, besides the brokers. Undefined admits all sources. */
-function clientPortsOf(cluster: ClusterResource): { port: number; peers: Sources }[] {
+export function clientPortsOf(cluster: ClusterResource): { port: number; peers: Sources }[] {
   const apiPort = httpApiPortOf(cluster);
   const { http, mirror, console } = cluster.spec;
   const podsOf = (component: Component, connects: boolean): NetworkPeer[] =>

@@ -21,6 +21,7 @@ import { ApplyMemory } from "./actions/apply-memory.ts";
 import { AccountKeys } from "./security/account-keys.ts";
 import { writeAdminClientFiles } from "./security/admin-client-files.ts";
 import { ensureAdminUser, type VerifiedPassword } from "./security/admin-user.ts";
+import { deferredSourcesWarning } from "./security/kept-sources.ts";
 import { GroupAclsNotice, superUsersWarningOf } from "./security/group-acls.ts";
 import { apiSourcesWarning, assumedSecurityWarning, noAuthenticationWarning } from "./security/level-warnings.ts";
 import { ClusterCertificates } from "./certificates/certificates.ts";
@@ -206,10 +207,7 @@ export class ReconciledCluster {
     const { conditionState: storage } = facts.storage;
     this.#answer(cluster, "CannotGrow", storage.reason === "CannotGrow" ? storage.message : null);
     this.#answer(cluster, "IntervalExceedsWindow", intervalWarningOf(cluster.spec.backup));
-    this.#answer(cluster, "SuperUsersMisconfigured", superUsersWarningOf(cluster));
-    this.#answer(cluster, "HttpSourcesLimited", apiSourcesWarning(cluster));
-    this.#answer(cluster, "SecurityAssumed", assumedSecurityWarning(cluster, security));
-    this.#answer(cluster, "NoAuthentication", hold.conditionState === null ? noAuthenticationWarning(cluster) : null);
+    this.#warnOfSecurity(observed, facts);
     if (!isPaused(cluster) && control !== null) {
       await this.#recoverIfAsked(observed, control);
       await this.#groupAcls.update(cluster, control);
@@ -233,6 +231,17 @@ export class ReconciledCluster {
     const rests = [restOf(observed, facts), componentRestOf(consoleStatus?.ready ?? null), componentRestOf(mirroring)];
     if (isGrowthNear(observed, facts.storage)) rests.push(TURN_MS);
     return { requeueAfterMs: Math.min(...rests), hasFailed: false };
+  }
+
+  #warnOfSecurity(observed: ClusterObserved, { served }: ClusterFacts): void {
+    const { cluster, hold } = observed;
+    this.#answer(cluster, "SuperUsersMisconfigured", superUsersWarningOf(cluster));
+    this.#answer(cluster, "SecurityAssumed", assumedSecurityWarning(cluster, this.#link.security));
+    // The others describe the effects of the spec, which a hold does not apply.
+    if (hold.conditionState !== null) return;
+    this.#answer(cluster, "NoAuthentication", noAuthenticationWarning(cluster));
+    this.#answer(cluster, "HttpSourcesLimited", apiSourcesWarning(cluster));
+    this.#answer(cluster, "SourcesDeferred", deferredSourcesWarning(served, observed));
   }
 
   #ensureListenerCertificates(

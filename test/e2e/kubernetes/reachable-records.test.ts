@@ -242,7 +242,8 @@ async function started(spec: ClusterSpec, level: SecurityLevel = "Secure"): Prom
   return world;
 }
 
-const isValid = (spec: ClusterSpec): boolean => breaches(clusterSchema as Schema, clusterObject(spec)).length === 0;
+const isValid = (spec: ClusterSpec): boolean =>
+  breaches(clusterSchema as unknown as Schema, clusterObject(spec)).length === 0;
 
 function validSpec(random: Random): ClusterSpec {
   const spec = generatedSpec(random);

@@ -102,7 +102,17 @@ test("the HTTP API admits more sources only after the roll that makes it require
   world.edit({ listeners: [secure], http: {} });
   await world.pass();
   expect(openPorts()).toHaveProperty("ingress.0", ports(9093));
+  expect(world.kubernetes.events.map(({ reason }) => reason)).toContain("SourcesDeferred");
   world.kubernetes.failures.clear();
   await world.pass(90_000);
   expect(openPorts()).toHaveProperty("ingress.0", ports(9093, 8082));
+});
+
+test("an open listener gets no new sources while its secure successor waits for a certificate", async () => {
+  const world = new World();
+  await world.start({ listeners: [{ ...INTERNAL, networkPolicyPeers: [] }] });
+  const secure = { security: "Secure", tls: { secretName: "missing" } } as const;
+  world.edit({ listeners: [{ ...INTERNAL, ...secure, networkPolicyPeers: [{ namespaceSelector: {} }] }] });
+  await world.pass();
+  expect(world.kubernetes.see("NetworkPolicy", "shop-broker")).toHaveProperty("spec.ingress.0.from.length", 1);
 });
