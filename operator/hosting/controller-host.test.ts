@@ -289,3 +289,13 @@ test("a broker that the standby found silent is fenced without another session t
   await second.clock.advance(1000);
   expect(isFenced()).toBe(true);
 });
+
+test("plaintext is rejected before the controller has metadata, if no broker needs it", () => {
+  const { host } = new Fixture();
+  host.activate();
+  const allowed = [false, true].map((isTlsOnly) => {
+    host.ensure(shop, { ...OPTIONS, isTlsOnly });
+    return host.allowsPlaintextAt(`${PREFIX}/v1/control`);
+  });
+  expect(allowed).toEqual([true, false]);
+});

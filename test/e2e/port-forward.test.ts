@@ -7,7 +7,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from "@jest/globals";
 import { metadata } from "#protocol/apis/03-metadata.ts";
 import { saslHandshake } from "#protocol/apis/17-sasl-handshake.ts";
 import { decodeResponse, encodeRequest, joined, SIZE_BYTES } from "#protocol/frame.ts";
-import type { CommandResult, Run } from "#testing/tidemark.ts";
+import { type CommandResult, Run } from "#testing/tidemark.ts";
 import { until } from "#testing/until.ts";
 import { caCertificatesOf } from "../../cli/local/tls-files.ts";
 import { KafkaClient } from "../../client/kafka-client.ts";
@@ -170,6 +170,14 @@ test("without the admin's Secret the command still forwards, but a User that is 
   expect(await failureOf("--user", "team/foreign")).toContain("belongs to Cluster team/shop");
   expect(await failureOf("--user", "team/signed")).toContain("has no password");
   expect(await failureOf("--user", "team/new")).toContain("Secret team/new-kafka cannot be used");
+});
+
+test("the command forwards although it cannot write the admin's files", async () => {
+  publishPassword(ADMIN_SECRET_PATH, PASSWORD);
+  const args = ["port-forward", "--cluster", "n/shop", "--kubeconfig", inSite("kubeconfig"), "--port", "0"];
+  const run = new Run(args, { env: { TMPDIR: inSite("kubeconfig") } });
+  await run.says("forwarding to");
+  expect([run.err, await site.stop(run)]).toEqual([expect.stringContaining("set TMPDIR"), 0]);
 });
 
 test("a client gets the broker's authentication error before the connection closes", async () => {

@@ -110,6 +110,15 @@ describe("spec.mirror", () => {
     expect(argsOf(world)).not.toContain("--allow-open");
   });
 
+  test("is not restarted while the StatefulSet is recreated", async () => {
+    const world = await started({}, { security: "Secure" });
+    const before = shardOf(world)?.template;
+    world.kubernetes.failures.set("apply StatefulSet", { kind: "refused", status: 403, message: "forbidden" });
+    world.kubernetes.remove({ kind: "StatefulSet", namespace: "apps", name: "shop-broker" });
+    await world.pass(POLL_MS);
+    expect([world.kubernetes.see("StatefulSet", "shop-broker"), shardOf(world)?.template]).toEqual([null, before]);
+  });
+
   test("says why it adds no topic to an open Cluster", async () => {
     const world = await started();
     const issues = [{ kind: "topic", name: "orders", reason: "TargetOpen", message: "secure it" }] as const;
