@@ -3,7 +3,7 @@ import { type Listener, listenersOf } from "./broker-json.ts";
 import { passwordMechanismOf } from "./component-listener.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { canonical } from "./hash.ts";
-import { commonSources, type Sources } from "./policy-sources.ts";
+import { commonSources, distinctPeers, type Sources } from "./policy-sources.ts";
 import { protectionOf } from "./protection.ts";
 
 /*
@@ -51,7 +51,7 @@ function peersWith(cluster: ClusterResource, { login, certificate }: Credentials
     .filter((listener) => credentialsOf(listener).some(suffices))
     .map(({ networkPolicyPeers }) => networkPolicyPeers);
   if (lists.some((peers) => peers === undefined || admitsEverySource(peers))) return undefined;
-  return [...new Map(lists.flatMap((peers = []) => peers).map((peer) => [canonical(peer), peer])).values()];
+  return distinctPeers(lists.flatMap((peers = []) => peers));
 }
 
 const peersWithAll = (cluster: ClusterResource, all: readonly Credentials[]): Sources =>

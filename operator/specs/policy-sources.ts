@@ -19,6 +19,10 @@ export function sourcesIn(policy: KubernetesObject, port: number): Sources {
   return ingress === undefined ? [] : ingress.find(({ ports }) => ports?.some((one) => one.port === port))?.from;
 }
 
+export const distinctPeers = (peers: readonly NetworkPeer[]): NetworkPeer[] => [
+  ...new Map(peers.map((peer) => [canonical(peer), peer])).values(),
+];
+
 const EVERY_POD = canonical({ namespaceSelector: {} });
 
 function includes(peers: readonly NetworkPeer[], peer: NetworkPeer): boolean {
@@ -37,6 +41,5 @@ export function admitsAllOf(outer: Sources, inner: Sources): boolean {
 export function commonSources(a: Sources, b: Sources): Sources {
   if (admitsAllOf(b, a)) return a;
   if (admitsAllOf(a, b) || a === undefined || b === undefined) return b;
-  const common = [...a.filter((peer) => includes(b, peer)), ...b.filter((peer) => includes(a, peer))];
-  return [...new Map(common.map((peer) => [canonical(peer), peer])).values()];
+  return distinctPeers([...a.filter((peer) => includes(b, peer)), ...b.filter((peer) => includes(a, peer))]);
 }

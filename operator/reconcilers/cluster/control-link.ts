@@ -171,11 +171,12 @@ export class ControlLink {
   #backupOptions(cluster: ClusterResource, configMap: KubernetesObject | null): BackupOptions {
     const name = objectNameOf(cluster);
     const unsynced = this.#caches.unsyncedIn(name.namespace);
+    const pods = this.#podsOf(cluster);
     return backupOptionsOf(securedCluster(cluster, this.#security?.level), {
       configMap,
       statefulSet: this.#caches.get("StatefulSet", { ...name, name: namesOf(name.name).statefulSet }),
-      pods: this.#caches.of("Pod", name).flatMap((pod) => brokerPodOf(pod) ?? []),
-      areBrokersKnown: !unsynced.includes("Pod") && !unsynced.includes("StatefulSet"),
+      pods: pods ?? [],
+      areBrokersKnown: pods !== null && !unsynced.includes("StatefulSet"),
     });
   }
 
