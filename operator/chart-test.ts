@@ -185,7 +185,7 @@ class ChartTest {
     });
   }
 
-  /** The topic first: whoever manages it may still ask the cluster to remove it. */
+  /** Deletes the Topic first, because the operator needs the cluster to delete its topic. */
   async #remove(): Promise<void> {
     for (const resource of ["topics", "clusters"]) {
       const { status, body } = await this.#call("DELETE", resource, { name: NAME });

@@ -70,7 +70,7 @@ const TELL_MS = 50;
 /** A controller does not tell when its store ceases to answer. */
 const LOOK_MS = 500;
 
-/** The controller of one cluster, inside the thread that runs it. It is made anew whenever it ends by itself. */
+/** The controller of one cluster, inside the thread that runs it. It is restarted whenever it stops by itself. */
 export class HostedController implements ControllerCalls {
   readonly #ports: HostedPorts;
   readonly #hosting: Hosting;

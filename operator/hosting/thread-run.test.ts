@@ -56,7 +56,7 @@ test("brokers, reconcilers and readers of the status reach a controller in its o
   expect(JSON.parse(text).partitions).toHaveLength(3001);
 });
 
-test("a thread that runs out of heap, has a bug or stands still is replaced, and nobody waits for it", async () => {
+test("a thread that runs out of heap, has a bug or stalls is replaced, and no caller waits for it", async () => {
   let broker = await start();
   for (const kind of ["outOfMemory", "bug", "standstill"]) {
     const answer = control.admin(creationOf(kind));

@@ -69,7 +69,7 @@ export function loginsOf({ serviceAccounts, ...rest }: Authentication, accounts:
   };
 }
 
-/** Of a listener; absent: nobody has to log in there. */
+/** A listener's `authentication`. If omitted, clients need not authenticate unless the listener is Secure. */
 export const authenticationSchema = closed(
   {
     mechanisms: Type.Optional(

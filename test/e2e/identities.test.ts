@@ -77,7 +77,7 @@ test("a client is whom its certificate names, and administrators come by one", a
   expect(log()).toMatch(/client presented no certificate.*security.protocol=SSL; a client certificate/);
 });
 
-test("a producer that logs in anew again and again writes on without an error", async () => {
+test("a producer that re-authenticates repeatedly keeps writing without an error", async () => {
   await start({ authentication: {} }, { config: { "connections.max.reauth.ms": 2500 } });
   await site.json("topics", "create", "orders");
   const password = readFileSync(path.join(site.folder, "admin-password"), "utf8").trim();

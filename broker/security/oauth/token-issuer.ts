@@ -24,7 +24,7 @@ export interface IssuerRules {
   readonly allowNameCollisions?: boolean;
   /** The values that a token must have, by claim. */
   readonly requiredClaims?: Readonly<Record<string, string>>;
-  /** The issuer is Kubernetes: its users are service accounts, and nobody else's are. */
+  /** The issuer is Kubernetes, the only one whose tokens may name a ServiceAccount. */
   readonly isKubernetes: boolean;
   readonly keys: KeysAt;
 }

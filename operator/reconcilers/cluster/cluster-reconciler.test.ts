@@ -400,7 +400,7 @@ describe("the health of a Cluster", () => {
     world.control.set({ topics, partitions: [missing] });
     await world.pass();
     expect(budget()).toMatchObject({ maxUnavailable: 1, unhealthyPodEvictionPolicy: "IfHealthyBudget" });
-    // The last copy of another partition: now whoever goes may take it along.
+    // Another partition has one in-sync replica left, so an eviction could remove its last copy.
     const last = partitionWith({ partition: partitionIndex(1), leader: brokerId(2), isr: [brokerId(2)] });
     world.control.set({ partitions: [missing, last] });
     await world.pass();

@@ -71,7 +71,7 @@ describe("listeners for outside that are added to a running Cluster", () => {
 });
 
 describe("a broker's address", () => {
-  test("that changes has this broker restarted, and nobody for the address of a new one", async () => {
+  test("that changes restarts its broker, and a new broker's address restarts none", async () => {
     const world = new World();
     await world.start({ listeners: BALANCED });
     register(world, [0, 1, 2]);

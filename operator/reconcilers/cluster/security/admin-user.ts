@@ -30,8 +30,8 @@ export type AdminUserOutcome =
   | { readonly kind: "failed"; readonly message: string };
 
 /**
- * Where clients log in, somebody has to be the first: a Secret is made with a random password, and the user always has
- * the password that stands there.
+ * A cluster with authentication needs a first user. The operator creates a Secret with a random password, and keeps
+ * the admin user's password equal to the one in that Secret.
  */
 export async function ensureAdminUser(cluster: ClusterResource, options: AdminUserOptions): Promise<AdminUserOutcome> {
   const { control, verified } = options;

@@ -8,7 +8,7 @@ const NAMESPACE = "doomed";
 /** Brokers ask their controller before they go: without one each waits its whole minute first. */
 const DELETION_LIMIT_MS = 150_000;
 
-/** Nothing may stay Terminating, whoever is gone; meanwhile another Cluster goes on without any operator. */
+/** No object may stay Terminating without an operator. Meanwhile another Cluster keeps serving. */
 export async function run(context: Context): Promise<string> {
   const { kube } = context;
   const doomed = { namespace: NAMESPACE, name: "doomed" };
