@@ -369,7 +369,7 @@ export class RunningBroker {
     const naming = namingOf([...(setup.security?.logins.values() ?? [])]);
     return new AccessControl(
       { logger: peerLogger, metrics },
-      { ...authorization, naming, security: () => image.security },
+      { ...authorization, naming, security: () => image.security, topicByName: (name) => image.topicByName(name) },
     );
   }
 

@@ -20,7 +20,7 @@ type Named = { readonly topic: string; readonly partition: number };
 
 export interface AdminLinks
   extends SkipLinks,
-    Pick<MirrorLinks, "tenancy" | "askEnds">,
+    Pick<MirrorLinks, "askEnds">,
     Pick<Components, "handOvers" | "reassigner" | "automaticMoves" | "balancer" | "previews" | "backupReports">,
     Pick<Components, "sizes" | "loadQueries" | "stallMonitor" | "mirrorReports" | "mirrorAttempts" | "degradation"> {
   readonly clock: Clock;

@@ -16,7 +16,7 @@ import {
 import { CONTROL_PATH } from "#contract/internal-routes.ts";
 import type { ControllerCondition, ControllerStatus, MetadataProblem } from "#contract/controller-status.ts";
 import { isNewer, type MetadataRows, type MetadataVersion } from "#contract/rows.ts";
-import type { Tenancy } from "#contract/mirror.ts";
+import type { Tenancy } from "#contract/tenancy.ts";
 import type { Address, ByteStream, ExchangeServer } from "#ports/network.ts";
 import { answerAdmin } from "./admin-requests.ts";
 import { Committer } from "./commits/committer.ts";
@@ -60,7 +60,7 @@ export interface ControllerOptions {
   /** Default: no backup and no restore. */
   readonly backup?: BackupOptions | undefined;
   /** Default: no namespace is a tenant. */
-  readonly tenancy?: () => Tenancy | undefined;
+  readonly tenancy?: Tenancy | undefined;
   /** Default: not paused, and no continuous balancing. */
   readonly moves?: MoveOptions | undefined;
   /** An administrator has requested recovery: the store is missing or older than the metadata that brokers have. */
@@ -128,6 +128,7 @@ export class Controller {
   #config: ConfigMap;
   #backup: BackupOptions;
   #moves: MoveOptions;
+  #tenancy: Tenancy | null;
   #blockedBy: MetadataProblem | null = null;
   /** Since when every process has used TLS; null while any process does not. */
   /** The number of unclean elections since this process took over. */
@@ -139,6 +140,7 @@ export class Controller {
     this.#config = options.config;
     this.#backup = options.backup ?? NO_BACKUP_OPTIONS;
     this.#moves = options.moves ?? DEFAULT_MOVE_OPTIONS;
+    this.#tenancy = options.tenancy ?? null;
     const incarnation = ports.random.id();
     this.#committer = new Committer(ports, { writer: incarnation });
     this.#announcer = new Announcer(ports);
@@ -260,6 +262,11 @@ export class Controller {
     this.#active?.queue.configureBackup(options);
   }
 
+  configureTenancy(tenancy: Tenancy | null): void {
+    this.#tenancy = tenancy;
+    this.#active?.queue.configureTenancy(tenancy);
+  }
+
   configureMoves(options: MoveOptions): void {
     if (JSON.stringify(options) === JSON.stringify(this.#moves)) return;
     this.#moves = options;
@@ -317,7 +324,6 @@ export class Controller {
       publishEvent: (event) => active.events.publish(event),
       askEnd: (broker, partition) => comparison.askEnd(broker, partition),
       askEnds: (broker, partitions) => comparison.askEnds(broker, partitions),
-      tenancy: () => this.#options.tenancy?.(),
       hasSession: (broker) => sessions.holder(broker) !== null,
       send: (broker, message) => sessions.send(broker, message),
     });
@@ -344,7 +350,7 @@ export class Controller {
     const onRejected = (rejection: RejectedElection): void => this.#rejectedElections.onRejected(rejection, queue);
     const queue: DecisionQueue = new DecisionQueue(this.#committer, {
       clock,
-      state,
+      state: { ...state, tenancy: this.#tenancy },
       handlers: {
         onCommitted: (changes, commit) => this.#onCommitted(changes, commit),
         onDeposed: () => this.#fall({ kind: "deposed" }),

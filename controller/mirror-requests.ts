@@ -1,7 +1,7 @@
 import { type BrokerId, type TopicId, topicId } from "#base/ids.ts";
 import { below, type Random } from "#base/random.ts";
 import type { LogEnds, PartitionName } from "#contract/control.ts";
-import type { MirrorRequest, Tenancy } from "#contract/mirror.ts";
+import type { MirrorRequest } from "#contract/mirror.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { EventResult } from "./machine/decision.ts";
 import type { Event, LogCheck } from "./machine/events.ts";
@@ -10,7 +10,6 @@ import { hasLeader, type State, topicByName } from "./machine/state.ts";
 export interface MirrorLinks {
   readonly random: Random;
   state(): State;
-  tenancy(): Tenancy | undefined;
   submit(event: Event, done: (answer: EventResult | null) => void): void;
   askEnds(broker: BrokerId, partitions: readonly PartitionName[]): Promise<LogEnds["ends"] | null>;
 }
@@ -28,7 +27,7 @@ export async function alterMirror(change: MirrorRequest, links: MirrorLinks): Pr
     const checks = await checkLogs(unchecked, links);
     const topicIds = sources.map((): TopicId => topicId(random.id()));
     const chance = { topicIds, start: below(random, 1 << 20), decoyKey: random.id() };
-    const event: Event = { kind: "mirrorAlterRequested", change, checks, tenancy: links.tenancy(), ...chance };
+    const event: Event = { kind: "mirrorAlterRequested", change, checks, ...chance };
     return await new Promise((done) => links.submit(event, done));
   };
   const unmarked = (): TopicRow[] => existing().filter((topic) => topic.mirror === undefined || isChecking(topic));

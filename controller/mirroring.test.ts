@@ -5,7 +5,8 @@ import { settle } from "#base/testing/fake-clock.ts";
 import { ABILITIES } from "#contract/abilities.ts";
 import type { AclRow } from "#contract/acls.ts";
 import type { ConfigChange } from "#contract/admin-calls.ts";
-import type { MirrorOutcome, MirrorRequest, SourceTopic, Tenancy } from "#contract/mirror.ts";
+import type { MirrorOutcome, MirrorRequest, SourceTopic } from "#contract/mirror.ts";
+import type { Tenancy } from "#contract/tenancy.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { snapshotRows, topicByName } from "./machine/state.ts";
 import { FakeBroker, TestCluster } from "./testing/cluster.ts";
@@ -55,7 +56,7 @@ class Target extends TestCluster {
 }
 
 async function started(tenancy?: Tenancy): Promise<Target> {
-  const cluster = new Target({ tenancy: () => tenancy, config: { "default.replication.factor": "2" } });
+  const cluster = new Target({ tenancy, config: { "default.replication.factor": "2" } });
   await cluster.controller.start();
   for (const id of [1, 2]) (await cluster.join(new FakeBroker(id, { abilities: ABILITIES }))).logEnd = 0;
   return cluster;
@@ -139,7 +140,7 @@ describe("starting", () => {
     [[{ namespace: "other", topics: ["*"] }], kafkaErrors.TOPIC_AUTHORIZATION_FAILED],
     [[{ namespace: "shop", topics: ["ord*"] }], 0],
   ])("a tenant's topic needs an adoption grant, also after its Topic is gone: %j", async (adoption, errorCode) => {
-    const cluster = await started({ namespace: "kafka", adoption });
+    const cluster = await started({ namespace: "kafka", adoption, creation: [], limits: [] });
     const topic = { name: "orders", partitionCount: 1, replicationFactor: 1, assignments: null, config: {} };
     await cluster.admin({ kind: "createTopics", topics: [{ ...topic, owner: TENANT }], validateOnly: false });
     expect(await cluster.mirror()).toBe(errorCode);
@@ -272,7 +273,7 @@ describe("a mirrored topic", () => {
 });
 
 test("only copied ACLs are removed, and a tenant's User gets only Denies", async () => {
-  const cluster = await started({ namespace: "kafka", adoption: [] });
+  const cluster = await started({ namespace: "kafka", adoption: [], creation: [], limits: [] });
   const aclOf = (user: string): AclRow => ({
     ...{ resourceType: "TOPIC", resourceName: "orders", patternType: "LITERAL", host: "*" },
     ...{ principal: `User:${user}`, operation: "READ", permission: "ALLOW" },

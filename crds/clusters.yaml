@@ -4780,8 +4780,8 @@ spec:
                             message: must be lower-case letters, digits and '-', beginning and ending with a letter or digit
                     access:
                       type: array
-                      description: Resources on which Users of other namespaces may have ACLs, besides the topics that Topics of their
-                        namespace created.
+                      description: Resources on which Users of other namespaces may have ACLs, besides their own prefixes and topics, and the
+                        topics that are shared with them.
                       maxItems: 32
                       items:
                         type: object
@@ -4923,25 +4923,142 @@ spec:
                                   message: must be lower-case letters, digits and '-', beginning and ending with a letter or digit
                           topicPrefixes:
                             type: array
-                            description: A Topic may only create a topic whose name starts with one of these prefixes. {namespace} is replaced by
-                              the Topic's namespace.
+                            description: Prefixes of the topics that the namespace may create. It owns each prefix that no other namespace can
+                              match. If omitted, {namespace}. and dlq.{namespace}. apply to new topics.
                             minItems: 1
                             maxItems: 32
                             x-kubernetes-list-type: set
                             items:
                               type: string
-                              description: A prefix of topic names, such as {namespace}. with its dot.
+                              description: A prefix such as {namespace}. with its dot. * alone permits any name, and grants no prefix.
                               minLength: 1
                               maxLength: 249
                               x-kubernetes-validations:
-                                - rule: self.matches(r'^([a-zA-Z0-9._-]|[{]namespace[}])+$')
-                                  message: must be the start of a topic name, without *
+                                - rule: self.matches(r'^(([a-zA-Z0-9._-]|[{]namespace[}])+|[*])$')
+                                  message: must be the start of a topic name, or * alone
                           maxPartitions:
                             type: integer
                             description: Partitions that the topics of each namespace may have in total, retained topics included.
                             format: int32
                             minimum: 0
                             maximum: 1000000
+                          replicationFactor:
+                            type: object
+                            description: Range of the replication factor of each topic.
+                            x-kubernetes-validations:
+                              - rule: "!has(self.min) || !has(self.max) || self.min <= self.max"
+                                message: must not have min above max
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              min:
+                                type: integer
+                                description: Lowest replication factor.
+                                format: int32
+                                minimum: 1
+                                maximum: 100
+                              max:
+                                type: integer
+                                description: Highest replication factor.
+                                format: int32
+                                minimum: 1
+                                maximum: 100
+                          topicConfig:
+                            type: array
+                            description: Limits of topic settings. Each key comes from the first entry of limits that lists it.
+                            maxItems: 32
+                            items:
+                              type: object
+                              description: Limits the effective value of one key, whether the topic sets it or has the default.
+                              required:
+                                - key
+                              x-kubernetes-validations:
+                                - rule: "!has(self.min) || !has(self.max) || self.min <= self.max"
+                                  message: must not have min above max
+                                - rule: has(self.values) != (has(self.min) || has(self.max))
+                                  message: must have either values, or min or max
+                                - rule: has(self.values) || self.key in ['compression.gzip.level', 'compression.lz4.level', 'compression.zstd.level',
+                                    'delete.retention.ms', 'file.delete.delay.ms', 'flush.messages', 'flush.ms',
+                                    'index.interval.bytes', 'internal.segment.bytes', 'local.retention.bytes',
+                                    'local.retention.ms', 'max.compaction.lag.ms', 'max.decompressed.message.bytes',
+                                    'max.message.bytes', 'message.timestamp.after.max.ms',
+                                    'message.timestamp.before.max.ms', 'min.compaction.lag.ms', 'min.insync.replicas',
+                                    'remote.copy.lag.bytes', 'remote.copy.lag.ms', 'retention.bytes', 'retention.ms',
+                                    'segment.bytes', 'segment.index.bytes', 'segment.jitter.ms', 'segment.ms']
+                                  message: must have values instead of min and max, because the key is not an integer
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                key:
+                                  type: string
+                                  description: A topic configuration key.
+                                  enum:
+                                    - cleanup.policy
+                                    - compression.gzip.level
+                                    - compression.lz4.level
+                                    - compression.type
+                                    - compression.zstd.level
+                                    - delete.retention.ms
+                                    - errors.deadletterqueue.group.enable
+                                    - file.delete.delay.ms
+                                    - flush.messages
+                                    - flush.ms
+                                    - follower.replication.throttled.replicas
+                                    - index.interval.bytes
+                                    - internal.segment.bytes
+                                    - leader.replication.throttled.replicas
+                                    - local.retention.bytes
+                                    - local.retention.ms
+                                    - max.compaction.lag.ms
+                                    - max.decompressed.message.bytes
+                                    - max.message.bytes
+                                    - message.timestamp.after.max.ms
+                                    - message.timestamp.before.max.ms
+                                    - message.timestamp.type
+                                    - min.cleanable.dirty.ratio
+                                    - min.compaction.lag.ms
+                                    - min.insync.replicas
+                                    - preallocate
+                                    - remote.copy.lag.bytes
+                                    - remote.copy.lag.ms
+                                    - remote.log.copy.disable
+                                    - remote.log.delete.on.disable
+                                    - remote.storage.enable
+                                    - retention.bytes
+                                    - retention.ms
+                                    - segment.bytes
+                                    - segment.index.bytes
+                                    - segment.jitter.ms
+                                    - segment.ms
+                                    - unclean.leader.election.enable
+                                min:
+                                  type: integer
+                                  description: Lowest value.
+                                  format: int64
+                                  minimum: 0
+                                  maximum: 9007199254740991
+                                max:
+                                  type: integer
+                                  description: Highest value. A retention of -1 exceeds every maximum.
+                                  format: int64
+                                  minimum: 0
+                                  maximum: 9007199254740991
+                                values:
+                                  type: array
+                                  description: "Allowed values. Of a list such as cleanup.policy: the allowed elements."
+                                  minItems: 1
+                                  maxItems: 16
+                                  items:
+                                    type: string
+                                    description: A value as text, such as "false".
+                                    maxLength: 64
+                          maxStorage:
+                            description: "Storage budget: the local bytes of the namespace's topics, times their replication factors."
+                            maxLength: 40
+                            x-kubernetes-int-or-string: true
+                            x-kubernetes-validations:
+                              - rule: isQuantity(string(self))
+                                message: must be a quantity such as 10Gi or 500M
+                              - rule: "!isQuantity(string(self)) || quantity(string(self)).isGreaterThan(quantity('0'))"
+                                message: must be greater than 0, such as 10Gi or 500M
                           maxQuotas:
                             type: object
                             description: Maximum quotas of each User, and the default for a User that sets none.
@@ -4968,6 +5085,23 @@ spec:
                               controllerMutationRate:
                                 type: integer
                                 description: Partitions per second that the user's clients may create or delete.
+                                format: int64
+                                minimum: 1
+                                maximum: 9007199254740991
+                          totalQuotas:
+                            type: object
+                            description: Quotas that all Users of the namespace share, in addition to their own.
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              producerByteRate:
+                                type: integer
+                                description: Bytes per second that the namespace may produce to each broker.
+                                format: int64
+                                minimum: 1
+                                maximum: 9007199254740991
+                              consumerByteRate:
+                                type: integer
+                                description: Bytes per second that the namespace may fetch from each broker.
                                 format: int64
                                 minimum: 1
                                 maximum: 9007199254740991

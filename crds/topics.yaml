@@ -293,6 +293,40 @@ spec:
                     type: string
                     minLength: 1
                     maxLength: 249
+                sharedWith:
+                  type: object
+                  description: Namespaces with which the topic is shared. Removing one revokes its ACLs. A tenant can share only a topic
+                    that it created.
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    read:
+                      type: array
+                      description: Namespaces whose Users may request Read, Describe and DescribeConfigs.
+                      minItems: 1
+                      maxItems: 256
+                      x-kubernetes-list-type: set
+                      items:
+                        type: string
+                        description: Name of a namespace.
+                        minLength: 1
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: must be lower-case letters, digits and '-', beginning and ending with a letter or digit
+                    write:
+                      type: array
+                      description: Namespaces whose Users may request Write, Describe and DescribeConfigs.
+                      minItems: 1
+                      maxItems: 256
+                      x-kubernetes-list-type: set
+                      items:
+                        type: string
+                        description: Name of a namespace.
+                        minLength: 1
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: must be lower-case letters, digits and '-', beginning and ending with a letter or digit
                 deletionPolicy:
                   type: string
                   description: Whether the topic and its records are deleted or retained when the Topic is deleted. The deletion waits for

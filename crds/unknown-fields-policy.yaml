@@ -160,11 +160,15 @@ spec:
         'spec.allowedNamespaces': ['from', 'names', 'access', 'adoption', 'limits'],
         'spec.allowedNamespaces.access[]': ['namespaces', 'topics', 'groups', 'transactionalIds', 'allow'],
         'spec.allowedNamespaces.adoption[]': ['namespaces', 'topics'],
-        'spec.allowedNamespaces.limits[]': ['namespaces', 'topicPrefixes', 'maxPartitions', 'maxQuotas'],
-        'spec.allowedNamespaces.limits[].maxQuotas': ['producerByteRate', 'consumerByteRate', 'requestPercentage', 'controllerMutationRate']
+        'spec.allowedNamespaces.limits[]': ['namespaces', 'topicPrefixes', 'maxPartitions', 'replicationFactor', 'topicConfig', 'maxStorage', 'maxQuotas', 'totalQuotas'],
+        'spec.allowedNamespaces.limits[].replicationFactor': ['min', 'max'],
+        'spec.allowedNamespaces.limits[].topicConfig[]': ['key', 'min', 'max', 'values'],
+        'spec.allowedNamespaces.limits[].maxQuotas': ['producerByteRate', 'consumerByteRate', 'requestPercentage', 'controllerMutationRate'],
+        'spec.allowedNamespaces.limits[].totalQuotas': ['producerByteRate', 'consumerByteRate']
         }, 'Topic': {
-        'spec': ['clusterRef', 'topicName', 'partitions', 'replicationFactor', 'config', 'unmanagedConfig', 'deletionPolicy'],
-        'spec.clusterRef': ['name', 'namespace']
+        'spec': ['clusterRef', 'topicName', 'partitions', 'replicationFactor', 'config', 'unmanagedConfig', 'sharedWith', 'deletionPolicy'],
+        'spec.clusterRef': ['name', 'namespace'],
+        'spec.sharedWith': ['read', 'write']
         }, 'User': {
         'spec': ['clusterRef', 'username', 'authentication', 'access', 'acls', 'quotas', 'secretName', 'secretMetadata', 'passwordSecretRef', 'passwordOverlapSeconds', 'listener', 'deletionPolicy'],
         'spec.clusterRef': ['name', 'namespace'],
@@ -242,9 +246,9 @@ spec:
         'spec.monitoring.networkPolicyPeers[].namespaceSelector': [{'key': 'matchExpressions', 'path': 'spec.monitoring.networkPolicyPeers[].namespaceSelector.matchExpressions[]'}],
         'spec.monitoring.networkPolicyPeers[].podSelector': [{'key': 'matchExpressions', 'path': 'spec.monitoring.networkPolicyPeers[].podSelector.matchExpressions[]'}],
         'spec.allowedNamespaces': [{'key': 'access', 'path': 'spec.allowedNamespaces.access[]'}, {'key': 'adoption', 'path': 'spec.allowedNamespaces.adoption[]'}, {'key': 'limits', 'path': 'spec.allowedNamespaces.limits[]'}],
-        'spec.allowedNamespaces.limits[]': [{'key': 'maxQuotas', 'path': 'spec.allowedNamespaces.limits[].maxQuotas'}]
+        'spec.allowedNamespaces.limits[]': [{'key': 'replicationFactor', 'path': 'spec.allowedNamespaces.limits[].replicationFactor'}, {'key': 'topicConfig', 'path': 'spec.allowedNamespaces.limits[].topicConfig[]'}, {'key': 'maxQuotas', 'path': 'spec.allowedNamespaces.limits[].maxQuotas'}, {'key': 'totalQuotas', 'path': 'spec.allowedNamespaces.limits[].totalQuotas'}]
         }, 'Topic': {
-        'spec': [{'key': 'clusterRef', 'path': 'spec.clusterRef'}]
+        'spec': [{'key': 'clusterRef', 'path': 'spec.clusterRef'}, {'key': 'sharedWith', 'path': 'spec.sharedWith'}]
         }, 'User': {
         'spec': [{'key': 'clusterRef', 'path': 'spec.clusterRef'}, {'key': 'authentication', 'path': 'spec.authentication'}, {'key': 'access', 'path': 'spec.access[]'}, {'key': 'acls', 'path': 'spec.acls[]'}, {'key': 'quotas', 'path': 'spec.quotas'}, {'key': 'secretMetadata', 'path': 'spec.secretMetadata'}, {'key': 'passwordSecretRef', 'path': 'spec.passwordSecretRef'}],
         'spec.acls[]': [{'key': 'resource', 'path': 'spec.acls[].resource'}]

@@ -42,11 +42,21 @@ spec:
       - groups: ["{namespace}.*"]
         transactionalIds: ["{namespace}.*"]
     limits:
-      - topicPrefixes: ["{namespace}."]
+      - topicPrefixes: ["{namespace}.", "dlq.{namespace}."]
         maxPartitions: 500
+        maxStorage: 1Ti
+        replicationFactor: { min: 3, max: 3 }
+        # Retention has no limit, because Kafka Streams creates repartition topics with retention.ms=-1.
+        topicConfig:
+          - { key: min.insync.replicas, min: 2 }
+          - { key: flush.messages, max: 1 }
+          - { key: unclean.leader.election.enable, values: ["false"] }
         maxQuotas:
           producerByteRate: 20000000
           consumerByteRate: 50000000
+        totalQuotas:
+          producerByteRate: 40000000
+          consumerByteRate: 100000000
   config:
     auto.create.topics.enable: false
     # Consumers that set client.rack read from a replica in their zone.

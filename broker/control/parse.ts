@@ -29,7 +29,7 @@ import {
 import type { Address } from "#ports/network.ts";
 
 const int32 = whole(-(2 ** 31));
-const outcome = { errorCode: int32, errorMessage: nullable(text) };
+const outcome = { errorCode: int32, errorMessage: nullable(text), violatedLimit: optional(text) };
 const namedPartitions = list(object({ ...outcome, topic: text, partition: int32 }));
 const bytes = nullable(whole(0));
 const brokerShare = object({ replicas: whole(0), leaders: whole(0), sizeBytes: bytes, bytesPerSecond: bytes });

@@ -1,4 +1,5 @@
 import { CLUSTER_NAME, type Operation } from "#contract/acls.ts";
+import type { Requester } from "#contract/admin-calls.ts";
 import type { BrokerContext } from "../context/context.ts";
 import { Meter } from "../quotas/meter.ts";
 import { RequestQuotaCharge } from "../quotas/request-quota-charge.ts";
@@ -25,6 +26,10 @@ export class Author {
     this.#client = broker.access === null || identity === undefined ? null : new Client(broker.access, identity);
     const user = this.#client?.principal.slice("User:".length);
     this.#meter = user === undefined ? null : new Meter(broker.quotas, { user, clientId: "" });
+  }
+
+  get requester(): Requester | undefined {
+    return this.#broker.access?.requesterOf(this.#client);
   }
 
   /** An unknown author has no permission once ACLs are enforced. */

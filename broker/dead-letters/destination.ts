@@ -32,7 +32,6 @@ export function findDestination(broker: BrokerContext, name: string, author: Aut
 export async function createDestination(broker: BrokerContext, name: string, author: Author): Promise<Obstacle | null> {
   const { deadLetterAutoCreateEnable, numPartitions } = broker.config();
   if (!deadLetterAutoCreateEnable) return { cause: "TopicMissing" };
-  // The operator enforces a tenant's prefixes and partition limit by withholding this permission.
   if (!author.may("CREATE", name)) return { cause: "CreateNotAuthorized" };
   const charge = author.newQuotaCharge();
   if (charge?.mutates(numPartitions, { isStrict: true }) === false) {
@@ -40,7 +39,8 @@ export async function createDestination(broker: BrokerContext, name: string, aut
   }
   const config = { [DEAD_LETTER_ENABLE_KEY]: "true" };
   const topics = [{ name, partitionCount: -1, replicationFactor: -1, assignments: null, config }];
-  const response = await askController(broker, { kind: "createTopics", topics, validateOnly: false }, CREATION_MS_MAX);
+  const request = { kind: "createTopics", topics, validateOnly: false, requester: author.requester } as const;
+  const response = await askController(broker, request, CREATION_MS_MAX);
   const { errorCode, errorMessage } = response.kind === "failed" ? response : response.topics[0]!;
   if (errorCode !== 0) charge?.refundMutations(numPartitions);
   if (errorCode !== 0 && errorCode !== kafkaErrors.TOPIC_ALREADY_EXISTS) {

@@ -1,9 +1,11 @@
 import type { Logger } from "#base/logging.ts";
 import type { Counter, Metrics } from "#base/metrics.ts";
 import type { AclRow, Operation, ResourceType } from "#contract/acls.ts";
+import type { Requester } from "#contract/admin-calls.ts";
+import { allAclsOf } from "#contract/conditional-acls.ts";
 import type { Security } from "#contract/security.ts";
 import { type ClientNaming, superUserWarnings, unmatchedPrincipal } from "#contract/token-naming.ts";
-import { Authorizer, type ClientIdentity, type Rights } from "./authorizer.ts";
+import { Authorizer, type ClientIdentity, type Rights, type TopicLookup } from "./authorizer.ts";
 
 /** `Enforce`: what no rule allows is refused. `Report`: it is only said, so that rules can be tried. */
 export const authorizationModes = ["Enforce", "Report"] as const;
@@ -17,6 +19,7 @@ export interface AuthorizationRules {
 
 interface AccessOptions extends AuthorizationRules {
   readonly security: () => Security | null;
+  readonly topicByName: TopicLookup;
   /** If omitted, no listener has OAuth or client certificates. */
   readonly naming?: ClientNaming;
 }
@@ -35,14 +38,17 @@ export class AccessControl {
   readonly #logger: Logger;
   readonly #denials: Counter;
   readonly #naming: ClientNaming;
+  #rules = NO_RULES;
+  /** What `#rules` was derived from. */
+  #source: Security | null = null;
   #reviewedRules = NO_RULES;
   #loggedWarnings: ReadonlySet<string> = new Set();
 
   constructor(
     ports: { logger: Logger; metrics: Metrics },
-    { superUsers, mode, security, naming = { issuers: [], hasCertificates: false } }: AccessOptions,
+    { superUsers, mode, security, topicByName, naming = { issuers: [], hasCertificates: false } }: AccessOptions,
   ) {
-    this.#authorizer = new Authorizer(superUsers);
+    this.#authorizer = new Authorizer(superUsers, topicByName);
     this.#mode = mode;
     this.#security = security;
     this.#logger = ports.logger;
@@ -63,7 +69,36 @@ export class AccessControl {
 
   /** The same map as long as no rule has changed. */
   get rules(): ReadonlyMap<string, AclRow> {
-    return this.#security()?.acls ?? NO_RULES;
+    const security = this.#security();
+    if (security !== this.#source) {
+      this.#source = security;
+      this.#rules = security === null ? NO_RULES : allAclsOf(security);
+    }
+    return this.#rules;
+  }
+
+  /** The namespace of the User that manages the client's user. Undefined if there is none, and for a superuser. */
+  namespaceOf(client: ClientIdentity): string | undefined {
+    const namespace = this.#security()?.users.get(client.principal.slice("User:".length))?.owner?.namespace;
+    return namespace === undefined || this.#authorizer.rightsOf(this.rules, client).isSuperUser ? undefined : namespace;
+  }
+
+  /**
+   * What the controller must know of a client that creates or changes topics. Call it in the turn that authorizes the
+   * request: the user may be deleted afterwards.
+   */
+  requesterOf(
+    client: ClientIdentity | null | undefined,
+    changed?: { readonly operation: Operation; readonly topics: readonly string[] },
+  ): Requester | undefined {
+    const namespace = client ? this.namespaceOf(client) : undefined;
+    if (!client || namespace === undefined) return undefined;
+    if (changed === undefined) return { namespace };
+    const rights = this.#authorizer.rightsOf(this.rules, client);
+    const isConditional = (name: string): boolean =>
+      rights.allows(changed.operation, "TOPIC", name) &&
+      !rights.allowsUnconditionally(changed.operation, "TOPIC", name);
+    return { namespace, ownTopics: changed.topics.filter(isConditional) };
   }
 
   rightsOf(client: Client): Rights {

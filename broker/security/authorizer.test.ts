@@ -15,7 +15,7 @@ const rule = (
 const PREFIXED = { patternType: "PREFIXED" } as const;
 const superUsers = ["User:admin"];
 const rightsOf = (rows: readonly AclRow[], principal = "User:alice", host = "10.1.2.3") =>
-  new Authorizer(superUsers).rightsOf(rows, { principal, host });
+  new Authorizer(superUsers, () => undefined).rightsOf(rows, { principal, host });
 
 describe("a resource", () => {
   test("is closed to whom no rule lets in", () => {
@@ -107,7 +107,7 @@ describe("whether a principal may write to any topic", () => {
 });
 
 test("other rules count at once, and those that stay go on counting", () => {
-  const authorizer = new Authorizer([]);
+  const authorizer = new Authorizer([], () => undefined);
   const alice = { principal: "User:alice", host: "10.1.2.3" };
   const before = [rule("ALLOW READ", "a"), rule("ALLOW READ", "b")];
   const reads = (rows: readonly AclRow[]) =>
@@ -123,7 +123,7 @@ test("a client that makes up names is answered as before", () => {
 });
 
 test("one user has the rights of each token's own groups, and any Deny wins", () => {
-  const authorizer = new Authorizer(["Group:admins"]);
+  const authorizer = new Authorizer(["Group:admins"], () => undefined);
   const rows = [rule("ALLOW READ", "t", { principal: "Group:a" }), rule("DENY READ", "t", { principal: "Group:b" })];
   const mayRead = (...groups: string[]): boolean =>
     authorizer.rightsOf(rows, { principal: "User:a", groups, host: "10.1.2.3" }).allows("READ", "TOPIC", "t");

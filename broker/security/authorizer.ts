@@ -9,7 +9,9 @@ import {
   type ResourceType,
   resourceTypes,
 } from "#contract/acls.ts";
+import { isOpenTo } from "#contract/conditional-acls.ts";
 import { addressBytes, hostRange, isWithin } from "#contract/host-range.ts";
+import type { TopicRow } from "#contract/rows.ts";
 import { VerdictBudget } from "./verdict-budget.ts";
 
 const PRINCIPALS_MAX = 10_000;
@@ -22,6 +24,8 @@ export interface ClientIdentity {
   readonly groups?: readonly string[] | undefined;
   readonly host: string;
 }
+
+export type TopicLookup = (name: string) => TopicRow | undefined;
 
 /** Rules for resources of one type, by how they name them. */
 class Patterns {
@@ -61,15 +65,20 @@ export interface Verdict {
  * Allow ACL, whatever their patterns and principals, and what no ACL allows is denied.
  */
 export class Rights {
-  readonly #isSuperUser: boolean;
+  readonly isSuperUser: boolean;
   readonly #patterns = new Map<ResourceType, Patterns>();
-  /** By operation and type, then by name. */
-  readonly #verdicts = new Map<number, Map<string, boolean>>();
+  /** By operation and type, then by name. An ACL in place of a verdict is conditional, and is evaluated each time. */
+  readonly #verdicts = new Map<number, Map<string, boolean | AclRow>>();
   readonly #budget: VerdictBudget;
+  readonly #topicByName: TopicLookup;
 
-  constructor(rows: Iterable<AclRow>, options: { isSuperUser: boolean; budget: VerdictBudget }) {
+  constructor(
+    rows: Iterable<AclRow>,
+    options: { isSuperUser: boolean; budget: VerdictBudget; topicByName: TopicLookup },
+  ) {
     this.#budget = options.budget;
-    this.#isSuperUser = options.isSuperUser;
+    this.#topicByName = options.topicByName;
+    this.isSuperUser = options.isSuperUser;
     for (const row of rows) {
       const patterns = this.#patterns.get(row.resourceType) ?? new Patterns();
       this.#patterns.set(row.resourceType, patterns);
@@ -78,30 +87,57 @@ export class Rights {
   }
 
   allows(operation: Operation, type: ResourceType, name: string): boolean {
-    if (this.#isSuperUser) return true;
+    const known = this.#cached(operation, type, name);
+    return typeof known === "boolean" ? known : this.#applies(known, operation, name);
+  }
+
+  /** The same without conditional ACLs. */
+  allowsUnconditionally(operation: Operation, type: ResourceType, name: string): boolean {
+    return this.#cached(operation, type, name) === true;
+  }
+
+  /** The same as `allows` with its reason, and without the cache. */
+  verdict(operation: Operation, type: ResourceType, name: string): Verdict {
+    if (this.isSuperUser) return { isAllowed: true, rule: null };
+    const rule = this.#decidingRule(operation, type, name);
+    if (rule === null || !this.#applies(rule, operation, name)) return { isAllowed: false, rule: null };
+    return { isAllowed: rule.permission === "ALLOW", rule };
+  }
+
+  #cached(operation: Operation, type: ResourceType, name: string): boolean | AclRow {
+    if (this.isSuperUser) return true;
     const key = operations[operation] * 16 + resourceTypes[type];
     const known = this.#verdicts.get(key)?.get(name);
     if (known !== undefined) return known;
     this.#budget.charge(this.#verdicts, name);
     let byName = this.#verdicts.get(key);
     if (byName === undefined) this.#verdicts.set(key, (byName = new Map()));
-    const { isAllowed } = this.verdict(operation, type, name);
-    byName.set(name, isAllowed);
-    return isAllowed;
+    const rule = this.#decidingRule(operation, type, name);
+    const found = rule?.condition === undefined ? rule?.permission === "ALLOW" : rule;
+    byName.set(name, found);
+    return found;
   }
 
-  /** The same with its reason, found anew. */
-  verdict(operation: Operation, type: ResourceType, name: string): Verdict {
-    if (this.#isSuperUser) return { isAllowed: true, rule: null };
+  /** A Deny ACL, or else the Allow ACL with the weakest condition. */
+  #decidingRule(operation: Operation, type: ResourceType, name: string): AclRow | null {
     const allowing: readonly Operation[] = impliedBy[operation] ?? [operation];
     let allowed: AclRow | null = null;
     for (const row of this.#patterns.get(type)?.of(name) ?? []) {
       const isAll = row.operation === "ALL";
       if (row.permission === "DENY") {
-        if (isAll || row.operation === operation) return { isAllowed: false, rule: row };
-      } else if (isAll || allowing.includes(row.operation)) allowed ??= row;
+        if (isAll || row.operation === operation) return row;
+      } else if (isAll || allowing.includes(row.operation)) {
+        if (allowed === null || strictnessOf(row) < strictnessOf(allowed)) allowed = row;
+      }
     }
-    return { isAllowed: allowed !== null, rule: allowed };
+    return allowed;
+  }
+
+  #applies({ condition }: AclRow, operation: Operation, name: string): boolean {
+    if (condition === undefined) return true;
+    const topic = this.#topicByName(name);
+    if (topic === undefined) return condition.prefix !== undefined;
+    return isOpenTo(topic, { namespace: condition.namespace, operation });
   }
 
   /**
@@ -109,7 +145,7 @@ export class Rights {
    * as a whole. Source: `Authorizer.authorizeByResourceType` (KIP-679).
    */
   allowsAny(operation: Operation, type: ResourceType): boolean {
-    if (this.#isSuperUser) return true;
+    if (this.isSuperUser) return true;
     const rows = [...(this.#patterns.get(type)?.all() ?? [])].filter(
       (row) => row.operation === operation || row.operation === "ALL",
     );
@@ -123,6 +159,11 @@ export class Rights {
   }
 }
 
+function strictnessOf({ condition }: AclRow): number {
+  if (condition === undefined) return 0;
+  return condition.prefix !== undefined ? 1 : 2;
+}
+
 interface Rules {
   values(): Iterable<AclRow>;
 }
@@ -130,6 +171,7 @@ interface Rules {
 /** Every rule there is, and what follows from them for each principal; worked out when it is first asked for. */
 export class Authorizer {
   readonly #superUsers: ReadonlySet<string>;
+  readonly #topicByName: TopicLookup;
   #rules: Rules | null = null;
   /** By principal; null: not sorted yet. */
   #byPrincipal: Map<string, AclRow[]> | null = null;
@@ -139,7 +181,8 @@ export class Authorizer {
   readonly #budget = new VerdictBudget();
 
   /** @param superUsers principals, as "User:admin", that may do everything whatever is denied. */
-  constructor(superUsers: Iterable<string>) {
+  constructor(superUsers: Iterable<string>, topicByName: TopicLookup) {
+    this.#topicByName = topicByName;
     this.#superUsers = new Set(superUsers);
   }
 
@@ -175,7 +218,7 @@ export class Authorizer {
       const address = addressBytes(host.replace(/%.*$/, ""));
       const concerned = own.filter((row) => isFrom(row.host, host, address));
       const isSuperUser = principals.some((one) => this.#superUsers.has(one));
-      rights = new Rights(concerned, { isSuperUser, budget: this.#budget });
+      rights = new Rights(concerned, { isSuperUser, budget: this.#budget, topicByName: this.#topicByName });
       if (this.#rights.size === PRINCIPALS_MAX) this.#rights.clear();
       this.#rights.set(key, rights);
     }

@@ -194,7 +194,10 @@ export class TestBroker {
     if (authorization === undefined) return null;
     const naming = namingOf([{ mechanisms: [], issuers: [], ...logins }]);
     const security = (): MetadataImage["security"] => this.image.security;
-    return new AccessControl({ logger, metrics: this.metrics }, { ...authorization, naming, security });
+    return new AccessControl(
+      { logger, metrics: this.metrics },
+      { ...authorization, naming, security, topicByName: (name) => this.image.topicByName(name) },
+    );
   }
 
   apply(rows: Partial<MetadataRows>): void {

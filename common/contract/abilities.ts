@@ -7,6 +7,9 @@ export const DEAD_LETTERS = "dead-letters";
 /** A broker syncs every record by default, once all brokers have this ability (sync-default.ts). 0.7.0 lacks it. */
 export const SYNCS_BY_DEFAULT = "syncs-by-default";
 
+/** A broker evaluates conditional ACLs, and tells the controller which namespace makes a request. 0.7.0 lacks it. */
+export const TENANT_LIMITS = "tenant-limits";
+
 /** A broker has an object store and serves tiered topics. It is not in `ABILITIES`, because it needs the store. */
 export const TIERED_STORAGE = "tiered-storage";
 
@@ -41,6 +44,7 @@ export const ABILITIES: readonly string[] = [
   "group-principals",
   DEAD_LETTERS,
   SYNCS_BY_DEFAULT,
+  TENANT_LIMITS,
 ];
 
 /** `ABILITIES`, and those of backup and restore as far as the broker has their object stores. */

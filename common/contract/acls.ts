@@ -75,6 +75,15 @@ export interface AclRow {
   readonly leftBy?: string;
   /** The mirror copied it, and removes it when the source does. */
   readonly isMirrored?: boolean;
+  /** Only in `UserRow.conditionalAcls`. */
+  readonly condition?: AclCondition;
+}
+
+/** The ACL applies only to topics that the namespace created, or that are shared with it. */
+export interface AclCondition {
+  readonly namespace: string;
+  /** The namespace owns this prefix, which covers the ACL. The ACL then also applies to unused names. */
+  readonly prefix?: string;
 }
 
 /** Unique for each rule. Names and principals may hold anything, so the text is JSON. */

@@ -7,11 +7,13 @@ import type { AclFilter, AclRow } from "./acls.ts";
 import type { BackupRequest, BackupResponse } from "./backup-control.ts";
 import type { MirrorAdminRequest, MirrorResponse } from "./mirror.ts";
 import type { MoveCause } from "./balancing.ts";
+import type { TopicShares } from "./conditional-acls.ts";
 import type { SkipRequest } from "./damage.ts";
 import type { ConfigAuthor } from "./group-settings.ts";
 import type { ManagedUser } from "./managed-user.ts";
 import type { BalancingRequest, BalancingResponse } from "./move-preview.ts";
 import type { QuotaChange } from "./quotas.ts";
+import type { ViolatedLimit } from "./tenant-policy.ts";
 import type { VerifierChange } from "./users.ts";
 import type { DemotionRequest } from "./demotion.ts";
 import type { DrainRequest } from "./drain.ts";
@@ -46,6 +48,20 @@ export interface ConfigResource {
 export interface Outcome {
   readonly errorCode: number;
   readonly errorMessage: string | null;
+  /** Present if a limit of a tenant is the cause. */
+  readonly violatedLimit?: ViolatedLimit;
+}
+
+/** The User or Topic that makes a request. The limits of its namespace apply. */
+export interface Requester {
+  readonly namespace: string;
+  /** Topics that only a conditional ACL allows. The broker's metadata may be stale, so the controller checks again. */
+  readonly ownTopics?: readonly string[];
+}
+
+interface Requested {
+  /** Absent: an administrator, or a broker of 0.7.0. */
+  readonly requester?: Requester | undefined;
 }
 
 export type AdminRequest =
@@ -53,12 +69,16 @@ export type AdminRequest =
   | MirrorAdminRequest
   | BalancingRequest
   | DemotionRequest
-  | { readonly kind: "createTopics"; readonly topics: readonly NewTopic[]; readonly validateOnly: boolean }
-  | {
+  | (Requested & {
+      readonly kind: "createTopics";
+      readonly topics: readonly NewTopic[];
+      readonly validateOnly: boolean;
+    })
+  | (Requested & {
       readonly kind: "deleteTopics";
       readonly topics: readonly { readonly name: string | null; readonly topicId: TopicId | null }[];
-    }
-  | {
+    })
+  | (Requested & {
       readonly kind: "createPartitions";
       readonly topics: readonly {
         readonly name: string;
@@ -66,8 +86,8 @@ export type AdminRequest =
         readonly assignments: readonly (readonly BrokerId[])[] | null;
       }[];
       readonly validateOnly: boolean;
-    }
-  | {
+    })
+  | (Requested & {
       readonly kind: "alterConfigs";
       readonly resources: readonly (ConfigResource & {
         readonly changes: readonly ConfigChange[];
@@ -79,7 +99,7 @@ export type AdminRequest =
         readonly author?: ConfigAuthor;
       })[];
       readonly validateOnly: boolean;
-    }
+    })
   | {
       readonly kind: "electLeaders";
       readonly election: "preferred" | "unclean";
@@ -95,6 +115,8 @@ export type AdminRequest =
         readonly owner: TopicOwner | null;
         /** The keys in which the topic matches its Topic. They no longer count as kept from an earlier owner. */
         readonly managedKeys?: readonly string[];
+        /** Absent: they stay as they are. */
+        readonly shares?: TopicShares;
       }[];
     }
   | {
@@ -123,7 +145,7 @@ export type AdminRequest =
    */
   | { readonly kind: "rebalance" }
   /** Changes the number of a topic's replicas, a few partitions at a time. To be repeated until none is left. */
-  | { readonly kind: "setReplicationFactor"; readonly topic: string; readonly replicationFactor: number }
+  | (Requested & { readonly kind: "setReplicationFactor"; readonly topic: string; readonly replicationFactor: number })
   /** Removes a broker that has no session and no replicas. */
   | { readonly kind: "removeBroker"; readonly broker: BrokerId }
   /** Sets the racks and nodes of brokers that do not know their own. */

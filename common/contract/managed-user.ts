@@ -52,12 +52,14 @@ export function changeOfUser(held: CurrentUser, wanted: ManagedUser, nowMs: numb
     }),
   );
   const hasQuotas = wanted.quotas !== undefined && wanted.tenant === undefined;
+  const conditionalAcls = wanted.acls.filter(({ condition }) => condition !== undefined);
   const row: UserRow = {
     name,
     verifiers,
     owner,
     ...(hasQuotas ? { hasQuotas } : {}),
     ...(saltUid === undefined ? {} : { saltUid }),
+    ...(conditionalAcls.length === 0 ? {} : { conditionalAcls }),
   };
   const { acls, removedAcls } = withExclusions(managedPrincipalOf(name), held.acls, changedAcls(held, wanted));
   const isRowSame = held.row !== undefined && isSame(held.row, row);
@@ -71,13 +73,14 @@ export function changeOfUser(held: CurrentUser, wanted: ManagedUser, nowMs: numb
 function changedAcls(held: CurrentUser, wanted: ManagedUser): AclChange {
   const own = held.acls.filter(({ principal }) => principal === managedPrincipalOf(wanted.name));
   const stored = new Map(own.map((acl) => [aclKey(acl), acl]));
-  const wantedKeys = new Set(wanted.acls.map(aclKey));
+  const unconditional = wanted.acls.filter(({ condition }) => condition === undefined);
+  const wantedKeys = new Set(unconditional.map(aclKey));
   const isMissing = (acl: AclRow): boolean => {
     const before = stored.get(aclKey(acl));
     return before === undefined || (before.isManaged === true && before.origin !== acl.origin);
   };
   return {
-    acls: wanted.acls.filter(isMissing).map((acl) => ({ ...acl, isManaged: true })),
+    acls: unconditional.filter(isMissing).map((acl) => ({ ...acl, isManaged: true })),
     removedAcls: own.filter(
       (acl) => acl.isManaged === true && acl.origin !== "exclusion" && !wantedKeys.has(aclKey(acl)),
     ),
@@ -149,6 +152,7 @@ const isSame = (a: UserRow, b: UserRow): boolean =>
   isSameOwner(a.owner, b.owner) &&
   a.hasQuotas === b.hasQuotas &&
   a.saltUid === b.saltUid &&
+  JSON.stringify(a.conditionalAcls) === JSON.stringify(b.conditionalAcls) &&
   scramMechanismNames.every((mechanism) => isSameVerifier(a.verifiers[mechanism], b.verifiers[mechanism]));
 
 const isSameVerifier = (a: Verifier | undefined, b: Verifier | undefined): boolean =>

@@ -122,14 +122,6 @@ export const promotionKey = ({ sourceTopicId, name }: Pick<PromotionRow, "source
 export const withPromotionRows = (before: Promotions, rows: readonly PromotionRow[]): Promotions =>
   rows.length === 0 ? before : new Map([...before, ...rows.map((row) => [promotionKey(row), row] as const)]);
 
-/** The operator tells the controller which namespaces may have mirrored topics. The controller does not store it. */
-export interface Tenancy {
-  /** The Cluster's namespace. Every other one is a tenant. */
-  readonly namespace: string;
-  /** `spec.allowedNamespaces.adoption`: names, or prefixes that end with `*`. */
-  readonly adoption: readonly { readonly namespace: string; readonly topics: readonly string[] }[];
-}
-
 /** A topic as the source has it. */
 export interface SourceTopic extends MirrorSource {
   readonly name: string;

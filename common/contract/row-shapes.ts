@@ -101,6 +101,8 @@ const promotions = optional(
   ),
 );
 
+export const topicShares = object({ read: optional(list(text)), write: optional(list(text)) });
+
 const topicFields = {
   topicId,
   name: text,
@@ -108,6 +110,7 @@ const topicFields = {
   partitionCount: whole(0),
   owner: optional(nullable(topicOwner)),
   madeIn: optional(text),
+  shares: optional(topicShares),
   mirror: optional(
     object({
       ...mirrorSource,
@@ -250,6 +253,7 @@ export const aclRow = object({
   origin: optional(text),
   leftBy: optional(text),
   isMirrored: optional(flag),
+  condition: optional(object({ namespace: text, prefix: optional(text) })),
 });
 const securityRows = object({
   decoyKey: text,
@@ -260,6 +264,7 @@ const securityRows = object({
       owner: optional(resourceOwner),
       hasQuotas: optional(flag),
       saltUid: optional(text),
+      conditionalAcls: optional(list(aclRow)),
     }),
   ),
   acls: list(aclRow),

@@ -13,6 +13,7 @@ import type {
 import type { Able } from "./abilities.ts";
 import type { BackupRow, CappedReplication, TopicRestore } from "./backup.ts";
 import type { MoveCause } from "./balancing.ts";
+import type { TopicShares } from "./conditional-acls.ts";
 import type { Demotion } from "./demotion.ts";
 import type { Substitute } from "./healing.ts";
 import type { KnownLoss } from "./known-loss.ts";
@@ -127,8 +128,10 @@ export interface TopicRow {
   readonly partitionCount: number;
   /** Absent if it was created through the Kafka API, and has no owner. */
   readonly owner?: TopicOwner;
-  /** Namespace of the Topic that created it. Removed when a Topic of another namespace adopts it. */
+  /** Namespace of the Topic or User that created it. Removed when a Topic of another namespace adopts it. */
   readonly madeIn?: string;
+  /** Absent: none. They end when the owner's namespace loses the topic. */
+  readonly shares?: TopicShares;
   /** Absent: the topic has never been tiered. */
   readonly tiering?: TopicTiering;
   /** Absent: the topic was not restored, or it has its own copy of all records. */

@@ -1,3 +1,4 @@
+import type { AclRow } from "./acls.ts";
 import type { ResourceOwner } from "./resource-owner.ts";
 
 /*
@@ -50,6 +51,8 @@ export interface UserRow {
   readonly hasQuotas?: boolean;
   /** After a restore: the uid of the earlier User, from which the salt is derived. */
   readonly saltUid?: string;
+  /** See conditional-acls.ts. Absent: none. */
+  readonly conditionalAcls?: readonly AclRow[];
 }
 
 /** As `untilMs`: a password from before a restore, which is valid until the next change of password. */

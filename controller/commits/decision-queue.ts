@@ -5,6 +5,7 @@ import { partitionKey } from "#base/ids.ts";
 import type { BackupOptions } from "#contract/backup-options.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
+import type { Tenancy } from "#contract/tenancy.ts";
 import { apply, applyAll, draftOf } from "../machine/apply.ts";
 import { type Change, SINGLE_KINDS } from "../machine/changes.ts";
 import { decide } from "../machine/decide.ts";
@@ -151,6 +152,11 @@ export class DecisionQueue {
   configureBackup(backupOptions: BackupOptions): void {
     this.#state = { ...this.#state, backupOptions };
     this.#reviewBackup();
+  }
+
+  /** Like `configure`. */
+  configureTenancy(tenancy: Tenancy | null): void {
+    this.#state = { ...this.#state, tenancy };
   }
 
   /** Re-evaluates every row against the current state. One pass, after all queued events, serves all callers. */

@@ -12,6 +12,7 @@ import type { Change } from "./changes.ts";
 import type { History } from "./history.ts";
 import { HoldingsDraft } from "./holdings.ts";
 import { LayeredMap } from "./layered-map.ts";
+import { countUsage, type NamespaceUsage } from "./namespace-usage.ts";
 import { type BrokerRecord, brokerRowOf, collisionKey, type State } from "./state.ts";
 import { type FlushCounts, withCounted } from "./syncing/flush-counts.ts";
 
@@ -36,6 +37,7 @@ export interface Draft extends State {
   readonly takenNames: LayeredMap<string, string>;
   readonly partitions: LayeredMap<TopicId, readonly PartitionRow[]>;
   readonly holdings: HoldingsDraft;
+  readonly usages: LayeredMap<string, NamespaceUsage>;
   readonly deletions: LayeredMap<TopicId, DeletionRow>;
   readonly brokerConfigs: Map<string, ConfigMap>;
   /** Topics whose list of rows this draft has copied already, so that it can change the list in place. */
@@ -51,6 +53,7 @@ export const draftOf = (state: State): Draft => ({
   takenNames: new LayeredMap(state.takenNames),
   partitions: new LayeredMap(state.partitions),
   holdings: new HoldingsDraft(state.holdings),
+  usages: new LayeredMap(state.usages),
   deletions: new LayeredMap(state.deletions),
   brokerConfigs: new Map(state.brokerConfigs),
   owned: new Set(),
@@ -91,6 +94,7 @@ function applyOne(draft: Draft, change: Change): void {
       return applyTopic(draft, change.row);
     case "topicDeleted":
       draft.flushCounts = withCounted(draft.flushCounts, draft.topics.get(change.row.topicId), -1);
+      countUsage(draft.usages, draft.topics.get(change.row.topicId), -1);
       draft.topics.delete(change.row.topicId);
       if (draft.topicIds.get(change.row.name) === change.row.topicId) {
         draft.topicIds.delete(change.row.name);
@@ -134,6 +138,8 @@ function applyOne(draft: Draft, change: Change): void {
 
 function applyTopic(draft: Draft, row: TopicRow): void {
   draft.flushCounts = withCounted(withCounted(draft.flushCounts, draft.topics.get(row.topicId), -1), row, 1);
+  countUsage(draft.usages, draft.topics.get(row.topicId), -1);
+  countUsage(draft.usages, row, 1);
   draft.topics.set(row.topicId, row);
   draft.topicIds.set(row.name, row.topicId);
   draft.takenNames.set(collisionKey(row.name), row.name);

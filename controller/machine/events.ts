@@ -7,7 +7,7 @@ import type { LogTail } from "#contract/log-tail.ts";
 import type { DamageReport } from "#contract/damage.ts";
 import type { AutomaticDemotion } from "#contract/demotion.ts";
 import type { ConflictVerdict, ReportedConflict } from "#contract/log-conflict.ts";
-import type { MirrorRequest, Tenancy } from "#contract/mirror.ts";
+import type { MirrorRequest } from "#contract/mirror.ts";
 import type { DiskShortage, TopicRow } from "#contract/rows.ts";
 import type { BrokerStore, TieringReport } from "#contract/tiering.ts";
 import type { CopiedHistory } from "./backup/restore-end.ts";
@@ -227,8 +227,6 @@ export type Event =
       readonly change: MirrorRequest;
       /** Of the existing topics that are to become mirrors. */
       readonly checks: ReadonlyMap<TopicId, LogCheck>;
-      /** Undefined: the cluster has no tenants. */
-      readonly tenancy: Tenancy | undefined;
       /** One fresh id for each topic of the request. */
       readonly topicIds: readonly TopicId[];
       readonly start: number;

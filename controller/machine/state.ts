@@ -41,8 +41,10 @@ import { withDefaultMinIsr } from "#contract/size-defaults.ts";
 import { defaultsOf } from "#contract/sync-default.ts";
 import { isAvailableBroker } from "#contract/demoted-replicas.ts";
 import type { ReplacementDrain } from "#contract/drain.ts";
+import type { Tenancy } from "#contract/tenancy.ts";
 import type { History } from "./history.ts";
 import { type Holdings, HoldingsDraft } from "./holdings.ts";
+import { type NamespaceUsages, usagesOf } from "./namespace-usage.ts";
 import { type FlushCounts, NO_FLUSH_COUNTS, withCounted } from "./syncing/flush-counts.ts";
 
 /** Of a broker whose entry was rebuilt from what other brokers knew of it. */
@@ -113,6 +115,8 @@ export interface State {
   readonly staticConfig: ConfigMap;
   /** Given by the host, not stored. */
   readonly backupOptions: BackupOptions;
+  /** Given by the host, not stored. Null: no namespace is a tenant. */
+  readonly tenancy: Tenancy | null;
   /** Set at the takeover, not stored. */
   readonly host: Host;
   /** Set while a running controller decides, not stored. Absent, as in tests: a leader without grounds throws. */
@@ -131,6 +135,7 @@ export interface State {
   readonly partitions: ReadonlyMap<TopicId, readonly PartitionRow[]>;
   readonly holdings: Holdings;
   readonly flushCounts: FlushCounts;
+  readonly usages: NamespaceUsages;
   readonly deletions: ReadonlyMap<TopicId, DeletionRow>;
   readonly brokerConfigs: ReadonlyMap<string, ConfigMap>;
   readonly history: History;
@@ -170,6 +175,7 @@ export function stateOf(stored: StoredState, version: MetadataVersion, staticCon
     clusterId: stored.clusterId,
     staticConfig,
     backupOptions: NO_BACKUP_OPTIONS,
+    tenancy: null,
     host: NO_HOST,
     version,
     nextBrokerEpoch: stored.nextBrokerEpoch,
@@ -182,6 +188,7 @@ export function stateOf(stored: StoredState, version: MetadataVersion, staticCon
     partitions,
     holdings,
     flushCounts: stored.topics.reduce((counts, topic) => withCounted(counts, topic, 1), NO_FLUSH_COUNTS),
+    usages: usagesOf(stored.topics),
     deletions: new Map(stored.deletions.map((row) => [row.topicId, row])),
     brokerConfigs: new Map(stored.brokerConfigs.map(({ broker, config }) => [broker, config])),
     history: stored.history,

@@ -54,6 +54,7 @@ import {
   resourceOwner,
   topicId,
   topicOwner,
+  topicShares,
   verifierFields,
   verifiers,
 } from "#contract/row-shapes.ts";
@@ -91,8 +92,11 @@ const mirrorRequests: ChecksByTag<MirrorRequest, "kind"> = {
   mirrorAcls: object({ acls: list(aclRow), removedAcls: list(aclRow) }),
 };
 
+const requester = optional(object({ namespace: text, ownTopics: optional(list(text)) }));
+
 const adminRequests: ChecksByTag<AdminRequest, "kind"> = {
   createTopics: object({
+    requester,
     topics: list(
       object({
         name: text,
@@ -105,12 +109,14 @@ const adminRequests: ChecksByTag<AdminRequest, "kind"> = {
     ),
     validateOnly: flag,
   }),
-  deleteTopics: object({ topics: list(object({ name: nullable(text), topicId: nullable(topicId) })) }),
+  deleteTopics: object({ requester, topics: list(object({ name: nullable(text), topicId: nullable(topicId) })) }),
   createPartitions: object({
+    requester,
     topics: list(object({ name: text, totalCount: int32, assignments: nullable(list(brokerIds)) })),
     validateOnly: flag,
   }),
   alterConfigs: object({
+    requester,
     resources: list(
       object({
         kind: oneOf("topic", "broker", "group"),
@@ -140,13 +146,20 @@ const adminRequests: ChecksByTag<AdminRequest, "kind"> = {
   // Only the operator replaces volumes, and it calls the controller directly.
   drainBroker: object({ broker: whole(0), isDraining: flag, replacement: (value) => value === undefined }),
   rebalance: object({}),
-  setReplicationFactor: object({ topic: text, replicationFactor: int32 }),
+  setReplicationFactor: object({ requester, topic: text, replicationFactor: int32 }),
   removeBroker: object({ broker: whole(0) }),
   setRacks: object({ racks: list(object({ broker: whole(0), rack: nullable(text), node: optional(text) })) }),
   skipDamaged: object({ ...namedPartition, validateOnly: flag, declaredLost: optional(brokerIds) }),
   skipStoreCheck: object({ topic: text, partition: nullable(int32), validateOnly: flag }),
   ownTopics: object({
-    topics: list(object({ topicId, owner: nullable(topicOwner), managedKeys: optional(list(text)) })),
+    topics: list(
+      object({
+        topicId,
+        owner: nullable(topicOwner),
+        managedKeys: optional(list(text)),
+        shares: optional(topicShares),
+      }),
+    ),
   }),
   alterUsers: object({
     changes: list(object({ user: text, mechanism: oneOf(...scramMechanismNames), verifier: nullable(verifier) })),

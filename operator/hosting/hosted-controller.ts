@@ -136,6 +136,7 @@ export class HostedController implements ControllerCalls {
       this.#clusterUpdate.add(null);
       this.#tell();
     }
+    if (!isDeepStrictEqual(before.tenancy, options.tenancy)) this.#controller.configureTenancy(options.tenancy ?? null);
     if (!isDeepStrictEqual(before.moves, options.moves)) {
       this.#controller.configureMoves(options.moves ?? DEFAULT_MOVE_OPTIONS);
     }
@@ -250,7 +251,7 @@ export class HostedController implements ControllerCalls {
         config: this.#options.config,
         backup: this.#options.backup ?? NO_BACKUP_OPTIONS,
         moves: this.#options.moves ?? DEFAULT_MOVE_OPTIONS,
-        tenancy: () => this.#options.tenancy,
+        tenancy: this.#options.tenancy,
         address: () => this.#hosting.address,
         isRecovering,
         untilOldBrokersStop: (brokers) => this.#oldBrokers.untilStopped(brokers),

@@ -1,5 +1,6 @@
 import type { TopicId } from "#base/ids.ts";
 import { runAtOnce } from "#base/time-slices.ts";
+import { can, TENANT_LIMITS } from "#contract/abilities.ts";
 import type { AclRow } from "#contract/acls.ts";
 import type { ControllerCondition } from "#contract/controller-status.ts";
 import { relatedIdAcls } from "#contract/default-ids.ts";
@@ -13,12 +14,11 @@ import {
   type BrokerSpread,
   type ClusterOverview,
   type ClusterQuestions,
-  countingNamespaceOf,
   type MirrorOverview,
   type MirrorSelection,
-  type PartitionUsage,
   type PendingDeletionsOverview,
   type SharedNodesOverview,
+  type TenantStanding,
   type TieringOverview,
   type TopicOverview,
 } from "../ports/cluster-overview.ts";
@@ -39,7 +39,8 @@ export class Inspector implements ClusterQuestions {
   #census: Census | null = null;
   /** Topics whose partitions have changed since the census counted them. */
   readonly #uncounted = new Set<TopicId>();
-  #partitionsByNamespace: Map<string | undefined, number> | null = null;
+  #heldPrefixes: ReadonlyMap<string, ReadonlySet<string>> | null = null;
+  #areLimitsEnforced: boolean | null = null;
   /** Undefined: it must be read again. */
   #tiering: TieringOverview | null | undefined;
   #pendingDeletions: PendingDeletionsOverview | null = null;
@@ -58,13 +59,14 @@ export class Inspector implements ClusterQuestions {
   onChange(rows: MetadataRows | null): void {
     this.#spread = null;
     if (rows === null || (rows.restore ?? rows.backup) !== undefined) this.#awaitsRestore = null;
-    if (rows === null || rows.security !== undefined) this.#aclsByPrincipal = null;
+    if (rows === null || rows.brokers.length > 0 || rows.removedBrokers !== undefined) this.#areLimitsEnforced = null;
+    if (rows === null || rows.security !== undefined) {
+      this.#aclsByPrincipal = null;
+      this.#heldPrefixes = null;
+    }
     if (rows === null) this.#idAcls = null;
     if (rows?.security !== undefined) this.#idAcls?.update(rows.security);
-    if (rows === null || rows.topics.length + rows.deletions.length > 0) {
-      this.#partitionsByNamespace = null;
-      this.#pendingDeletions = null;
-    }
+    if (rows === null || rows.topics.length + rows.deletions.length > 0) this.#pendingDeletions = null;
     if (rows === null || affectsTiering(rows)) this.#tiering = undefined;
     if (rows === null) this.#census = null;
     if (rows === null || this.#census === null) return;
@@ -142,10 +144,11 @@ export class Inspector implements ClusterQuestions {
     return mirrorOverviewOf(this.#view(), selection);
   }
 
-  partitionUsage(namespace: string): PartitionUsage {
+  tenantStanding(namespace: string): TenantStanding {
     const view = this.#view();
-    this.#partitionsByNamespace ??= partitionsByNamespace(view);
-    return { used: this.#partitionsByNamespace.get(namespace) ?? 0, defaultCount: view.defaultPartitionCount() };
+    this.#areLimitsEnforced ??= view.standing().brokers.every((broker) => can(broker, TENANT_LIMITS));
+    this.#heldPrefixes ??= heldPrefixesOf(view);
+    return { areLimitsEnforced: this.#areLimitsEnforced, heldPrefixes: [...(this.#heldPrefixes.get(namespace) ?? [])] };
   }
 
   user(name: string): CurrentUser {
@@ -195,13 +198,13 @@ export const blankOverview = (condition: ControllerCondition): ClusterOverview =
 const affectsTiering = ({ topics, deletions, brokers, brokerConfigs, removedBrokers }: MetadataRows): boolean =>
   topics.length + deletions.length + brokers.length + brokerConfigs.length > 0 || removedBrokers !== undefined;
 
-function partitionsByNamespace(view: ControllerView): Map<string | undefined, number> {
-  const counts = new Map<string | undefined, number>();
-  for (const row of view.topics()) {
-    const namespace = countingNamespaceOf(row);
-    counts.set(namespace, (counts.get(namespace) ?? 0) + row.partitionCount);
+function heldPrefixesOf({ security }: ControllerView): Map<string, Set<string>> {
+  const held = new Map<string, Set<string>>();
+  for (const { condition } of security.users.values().flatMap(({ conditionalAcls = [] }) => conditionalAcls)) {
+    if (condition?.prefix === undefined) continue;
+    held.set(condition.namespace, (held.get(condition.namespace) ?? new Set<string>()).add(condition.prefix));
   }
-  return counts;
+  return held;
 }
 
 function spreadOf(view: ControllerView): BrokerSpread {

@@ -2,7 +2,7 @@ import type { V1OwnerReference } from "@kubernetes/client-node";
 import type { BrokerId, ControllerEpoch } from "#base/ids.ts";
 import type { BackupOptions } from "#contract/backup-options.ts";
 import type { MoveOptions } from "#contract/balancing.ts";
-import type { Tenancy } from "#contract/mirror.ts";
+import type { Tenancy } from "#contract/tenancy.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { ControllerCondition } from "#contract/controller-status.ts";

@@ -189,15 +189,13 @@ export interface BrokerSpread {
   readonly hasObjectStore: boolean;
 }
 
-export interface PartitionUsage {
-  /** Partitions of the topics that count against one namespace. */
-  readonly used: number;
-  /** Of a new topic that names no number. */
-  readonly defaultCount: number;
+/** What decides the conditional ACLs of a tenant's Users. */
+export interface TenantStanding {
+  /** Every broker has the ability `TENANT_LIMITS`. */
+  readonly areLimitsEnforced: boolean;
+  /** The prefixes on which users of the namespace already have ACLs. */
+  readonly heldPrefixes: readonly string[];
 }
-
-/** The namespace against whose limit a topic counts. A retained topic counts until it is deleted or adopted. */
-export const countingNamespaceOf = ({ owner, madeIn }: TopicRow): string | undefined => owner?.namespace ?? madeIn;
 
 /** The patterns of `spec.mirror`. */
 export interface MirrorSelection {
@@ -243,7 +241,7 @@ export interface ClusterQuestions {
   /** Names of the topics that a Topic resource manages. */
   ownedTopics(): readonly string[];
   mirror(selection: MirrorSelection | null): MirrorOverview;
-  partitionUsage(namespace: string): PartitionUsage;
+  tenantStanding(namespace: string): TenantStanding;
   user(name: string): CurrentUser;
   /** The ACLs of group principals that no User resource manages. */
   unmanagedGroupAcls(): readonly AclRow[];

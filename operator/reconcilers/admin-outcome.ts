@@ -1,4 +1,5 @@
 import type { AdminResponse, Outcome } from "#contract/admin-calls.ts";
+import type { Violation } from "#contract/tenant-policy.ts";
 
 function outcomesOf(response: AdminResponse): readonly Outcome[] {
   switch (response.kind) {
@@ -51,3 +52,7 @@ export function problemOf(response: AdminResponse): string | null {
   const bad = outcomesOf(response).find(({ errorCode }) => errorCode !== 0);
   return bad === undefined ? null : (bad.errorMessage ?? `error ${bad.errorCode}`);
 }
+
+/** The limit of a tenant for which the controller has rejected the request; null if there is none. */
+export const violationIn = (response: AdminResponse): Violation | null =>
+  outcomesOf(response).find((outcome): outcome is Violation => outcome.violatedLimit !== undefined) ?? null;

@@ -21,8 +21,12 @@ export function isSecurityRemoved(caches: Caches, cluster: ClusterResource): boo
 /** The cached Cluster, with the recorded tenant limits if its spec has lost them. */
 export function clusterWithLimits(caches: Caches, name: ObjectName): ClusterResource | null {
   const cluster = clusterIn(caches.clusters.get(name));
-  const limits = cluster === null ? [] : removedLimits(recordOf(caches, cluster), cluster);
-  if (cluster === null || limits.length === 0) return cluster;
+  return cluster && withRecordedLimits(cluster, recordOf(caches, cluster));
+}
+
+export function withRecordedLimits(cluster: ClusterResource, record: SecurityRecord | null): ClusterResource {
+  const limits = removedLimits(record, cluster);
+  if (limits.length === 0) return cluster;
   const allowedNamespaces = { ...cluster.spec.allowedNamespaces, limits: [...limits] };
   return { ...cluster, spec: { ...cluster.spec, allowedNamespaces } };
 }

@@ -1,49 +1,23 @@
-import type { Tenancy } from "#contract/mirror.ts";
-import type { TenantLimits } from "../resources/tenants.ts";
+import { limitsIn, type Tenancy, type TenantLimits } from "#contract/tenancy.ts";
+import { quantityBytes } from "../resources/quantity.ts";
+import type { TenantLimits as LimitsEntry } from "../resources/tenants.ts";
+import { quotasIn } from "../resources/user.ts";
 import type { ClusterResource } from "../specs/custom-resources.ts";
 
-export type NamespaceLimits = Omit<TenantLimits, "namespaces">;
-
-const expand = (name: string, namespace: string): string => name.replaceAll("{namespace}", namespace);
-
-/**
- * The limits of one namespace. Each limit comes from the first entry that sets it, and entries that name the namespace
- * take precedence over those for all namespaces. The Cluster's own namespace has none.
- */
-export function limitsOf(cluster: ClusterResource, namespace: string): NamespaceLimits {
-  if (namespace === cluster.metadata.namespace) return {};
-  const all = cluster.spec.allowedNamespaces?.limits ?? [];
-  const entries = [
-    ...all.filter(({ namespaces }) => namespaces?.includes(namespace) === true),
-    ...all.filter(({ namespaces }) => namespaces === undefined),
-  ].reverse();
-  const { namespaces: _, topicPrefixes, maxQuotas, ...rest }: TenantLimits = Object.assign({}, ...entries);
-  return {
-    ...rest,
-    ...(topicPrefixes === undefined ? {} : { topicPrefixes: topicPrefixes.map((one) => expand(one, namespace)) }),
-    ...(maxQuotas === undefined ? {} : { maxQuotas: Object.assign({}, ...entries.map((one) => one.maxQuotas)) }),
-  };
-}
-
-export const hasAllowedPrefix = ({ topicPrefixes }: NamespaceLimits, topic: string): boolean =>
-  topicPrefixes === undefined || topicPrefixes.some((prefix) => topic.startsWith(prefix));
-
-export const tenancyOf = ({ metadata, spec }: ClusterResource): Tenancy => ({
-  namespace: metadata.namespace ?? "",
-  adoption: (spec.allowedNamespaces?.adoption ?? []).flatMap(({ namespaces, topics }) =>
-    namespaces.map((namespace) => ({ namespace, topics: topics.map((name) => expand(name, namespace)) })),
-  ),
+const limitsEntryOf = ({ maxStorage, maxQuotas, totalQuotas, ...entry }: LimitsEntry): Tenancy["limits"][number] => ({
+  ...entry,
+  ...(maxStorage !== undefined && { maxStorageBytes: quantityBytes(maxStorage) }),
+  ...(maxQuotas && { maxQuotas: { ...quotasIn({ quotas: maxQuotas }) } }),
+  ...(totalQuotas && { totalQuotas: { ...quotasIn({ quotas: totalQuotas }) } }),
 });
 
-/** Whether `spec.allowedNamespaces.adoption` lets Topics of this namespace adopt the topic. */
-export function isAdoptionGranted(
-  cluster: ClusterResource,
-  { namespace, topic }: { namespace: string; topic: string },
-): boolean {
-  const matches = (name: string): boolean =>
-    name.endsWith("*") ? topic.startsWith(name.slice(0, -1)) : topic === name;
-  return (cluster.spec.allowedNamespaces?.adoption ?? []).some(
-    ({ namespaces, topics }) =>
-      namespaces.includes(namespace) && topics.some((name) => matches(expand(name, namespace))),
-  );
+export function tenancyOf({ metadata, spec }: ClusterResource): Tenancy {
+  const { adoption = [], access = [], limits = [] } = spec.allowedNamespaces ?? {};
+  const creation = access
+    .filter(({ allow = [] }) => allow.includes("Create") || allow.includes("All"))
+    .map(({ namespaces, topics = [] }) => ({ namespaces, topics }));
+  return { namespace: metadata.namespace ?? "", adoption, creation, limits: limits.map(limitsEntryOf) };
 }
+
+export const limitsOf = (cluster: ClusterResource, namespace: string): TenantLimits =>
+  limitsIn(tenancyOf(cluster), namespace);

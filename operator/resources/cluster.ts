@@ -67,8 +67,8 @@ const allowedNamespacesSchema = closed(
       Type.Array(grantSchema, {
         maxItems: ENTRIES_MAX,
         description:
-          "Resources on which Users of other namespaces may have ACLs, besides the topics that Topics of their " +
-          "namespace created.",
+          "Resources on which Users of other namespaces may have ACLs, besides their own prefixes and topics, and " +
+          "the topics that are shared with them.",
       }),
     ),
     adoption: Type.Optional(

@@ -5,6 +5,7 @@ import { clusterRefOf } from "./cluster-ref.ts";
 import { conditionsSchema } from "./conditions.ts";
 import { API_VERSION, closed, count, metadata, objectName, onKubernetes, wholeNumber } from "./fields.ts";
 import { CONFIG_KEY_LENGTH_MAX, CONFIG_KEYS_MAX, configSchema, numberIn, numberOf } from "./kafka-config.ts";
+import { sharesSchema } from "./tenants.ts";
 
 const TOPIC_NAME_LENGTH_MAX = 249;
 const PARTITIONS_MAX = 100_000;
@@ -66,6 +67,7 @@ const specSchema = closed(
         ...onKubernetes,
       }),
     ),
+    sharedWith: Type.Optional(sharesSchema),
     deletionPolicy: Type.Optional(
       Type.Enum(["Delete", "Retain"], {
         type: "string",

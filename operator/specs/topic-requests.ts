@@ -1,6 +1,6 @@
 // The requests that make a topic match its Topic. The operator and `tidemark up` both send them.
 import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
-import type { AdminRequest, ConfigChange } from "#contract/admin-calls.ts";
+import type { AdminRequest, ConfigChange, Requester } from "#contract/admin-calls.ts";
 import { hasSource, isKeptByMirror, sourceConfigOf } from "#contract/kept-config.ts";
 import { isProtectingKey, retainsLess } from "#contract/record-deletion-risk.ts";
 import { KEEPABLE_KEYS } from "#contract/record-protection.ts";
@@ -51,7 +51,7 @@ export function topicCreation(
 export function topicUpdates(
   spec: TopicSpec,
   { row, factors }: ExistingTopic,
-  { resetsOmittedKeys }: { resetsOmittedKeys: boolean },
+  { resetsOmittedKeys, requester }: { resetsOmittedKeys: boolean; requester?: Requester },
 ): TopicUpdate[] {
   const { name } = row;
   const updates: TopicUpdate[] = [];
@@ -59,16 +59,24 @@ export function topicUpdates(
   // Only the source adds partitions to a mirrored topic.
   if (totalCount > row.partitionCount && row.mirror === undefined) {
     const topics = [{ name, totalCount, assignments: null }];
-    updates.push({ kind: "ask", key: "grow", request: { kind: "createPartitions", topics, validateOnly: false } });
+    updates.push({
+      kind: "ask",
+      key: "grow",
+      request: { kind: "createPartitions", topics, validateOnly: false, requester },
+    });
   }
   const changes = [...changedKeys(spec, row), ...(resetsOmittedKeys ? omittedKeys(spec, row) : [])];
   if (changes.length > 0) {
     const resources = [{ kind: "topic" as const, name, changes }];
-    updates.push({ kind: "ask", key: "configure", request: { kind: "alterConfigs", resources, validateOnly: false } });
+    updates.push({
+      kind: "ask",
+      key: "configure",
+      request: { kind: "alterConfigs", resources, validateOnly: false, requester },
+    });
   }
   const { replicationFactor } = spec;
   if (replicationFactor !== undefined && factors.some((one) => one !== replicationFactor)) {
-    const request = { kind: "setReplicationFactor", topic: name, replicationFactor } as const;
+    const request = { kind: "setReplicationFactor", topic: name, replicationFactor, requester } as const;
     updates.push({ kind: "move", key: "replicate", request });
   }
   return updates;

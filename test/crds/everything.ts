@@ -246,6 +246,13 @@ export const wholeCluster: Value = {
         namespaces: ["a"],
         topicPrefixes: ["{namespace}."],
         maxPartitions: 100,
+        replicationFactor: { min: 1, max: 100 },
+        topicConfig: [
+          { key: "cleanup.policy", values: ["delete"] },
+          { key: "retention.ms", min: 0, max: Number.MAX_SAFE_INTEGER },
+        ],
+        maxStorage: "10Gi",
+        totalQuotas: { producerByteRate: 1000, consumerByteRate: 1000 },
         maxQuotas: { producerByteRate: 1000, consumerByteRate: 1000, requestPercentage: 50, controllerMutationRate: 5 },
       },
     ],
@@ -317,6 +324,7 @@ export const wholeTopic: Value = {
   replicationFactor: 3,
   config: { "cleanup.policy": "delete" },
   unmanagedConfig: ["retention.ms"],
+  sharedWith: { read: ["a"], write: ["a"] },
   deletionPolicy: "Retain",
 };
 

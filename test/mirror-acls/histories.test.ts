@@ -26,7 +26,7 @@ type Request = (typeof REQUESTS)[number];
 type Access = (request: Request) => boolean;
 
 function accessOf(acls: Iterable<AclRow>): Access {
-  const [rules, authorizer] = [[...acls], new Authorizer([])];
+  const [rules, authorizer] = [[...acls], new Authorizer([], () => undefined)];
   return (one) => authorizer.rightsOf(rules, one).verdict(one.operation, one.type, one.name).isAllowed;
 }
 

@@ -12,7 +12,7 @@ import type { AclFacts } from "../../mirror/metadata/acl-scope.ts";
 export const NAMES = ["a", "ab", "abc", "ad"];
 export const TENANT = "User:team.app";
 const USERS = new Map([["team.app", { owner: { namespace: "team" } }]]);
-const CONTROLLER = { tenancy: { namespace: "kafka", adoption: [] }, decoyKey: "key" };
+const TENANCY = { namespace: "kafka", adoption: [], creation: [], limits: [] };
 
 export class World {
   source: AclRow[] = [];
@@ -75,8 +75,11 @@ export class World {
 
   alter(change: AclChange): MirrorOutcome[] {
     const acls = change.acls.filter(({ principal }) => !this.hasOldController || principal !== TENANT);
-    const state = { security: { decoyKey: "key", users: USERS, acls: this.target } } as unknown as State;
-    const { commits, answer } = mirrorAcls(state, { kind: "mirrorAcls", ...change, acls }, CONTROLLER);
+    const state = {
+      security: { decoyKey: "key", users: USERS, acls: this.target },
+      tenancy: TENANCY,
+    } as unknown as State;
+    const { commits, answer } = mirrorAcls(state, { kind: "mirrorAcls", ...change, acls }, { decoyKey: "key" });
     for (const commit of commits.flat()) {
       if (commit.kind !== "security") continue;
       for (const acl of commit.rows.removedAcls ?? []) this.target.delete(aclKey(acl));

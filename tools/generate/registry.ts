@@ -112,7 +112,10 @@ function brokerMetrics(): Metrics {
   };
   new DiskSpace({ clock: nodeClock, logger: silent }, quotas, ofDisk).addMetrics(metrics);
   addOauthMetrics(metrics, { keyCounts: () => [{ issuer: "kubernetes", count: 1 }] });
-  new AccessControl({ logger: silent, metrics }, { superUsers: [], mode: "Enforce", security: () => null });
+  new AccessControl(
+    { logger: silent, metrics },
+    { superUsers: [], mode: "Enforce", security: () => null, topicByName: () => undefined },
+  );
   addPageMetrics(metrics, () => null);
   const credentials = { validFromMs: 0, validToMs: 1 } as unknown as Credentials;
   addCertificateMetrics(metrics, [["internal", { current: credentials }]], () => 0);

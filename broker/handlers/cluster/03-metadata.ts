@@ -40,7 +40,7 @@ export const metadataHandler = handler(metadata, { served: { min: 0, max: 13 } }
   if (wanted.length === 0) return answer(request, call, { broker, creationErrors: denied });
   call.quotaCharge?.mutates(wanted.length * broker.config().numPartitions, { isStrict: false });
   return broker.autoCreator
-    .create(wanted)
+    .create(wanted, broker.access?.requesterOf(call.client))
     .then((errors) => answer(request, call, { broker, creationErrors: new Map([...denied, ...errors]) }));
 });
 

@@ -37,7 +37,13 @@ export async function alterConfigResources<Asked extends Named>(
     proposalOf: (asked) => configDenial(call, "ALTER_CONFIGS", asked) ?? alterationOf(asked, changesOf),
     decide: async (alterations) => {
       const resources = alterations.map((one) => (one.kind === "group" ? withAuthor(one, { broker, call }) : one));
-      const response = await askController(broker, { kind: "alterConfigs", resources, validateOnly }, TIMEOUT_MS);
+      const topics = resources.flatMap(({ kind, name }) => (kind === "topic" ? name : []));
+      const requester = broker.access?.requesterOf(call.client, { operation: "ALTER_CONFIGS", topics });
+      const response = await askController(
+        broker,
+        { kind: "alterConfigs", resources, validateOnly, requester },
+        TIMEOUT_MS,
+      );
       return response.kind === "failed" ? response : response.resources;
     },
   });

@@ -50,7 +50,12 @@ async function create(
       return quota.refusal(asked.name, () => partitionsOf(proposal)) ?? proposal;
     },
     decide: async (topics) => {
-      const response = await askController(broker, { kind: "createTopics", topics, validateOnly }, timeoutMs);
+      const requester = broker.access?.requesterOf(call.client);
+      const response = await askController(
+        broker,
+        { kind: "createTopics", topics, validateOnly, requester },
+        timeoutMs,
+      );
       return response.kind === "failed" ? response : response.topics;
     },
   });

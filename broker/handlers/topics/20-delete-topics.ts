@@ -44,7 +44,9 @@ async function remove(
       return denial ?? quota.refusal(keyOf(topic), () => partitionsOf(broker, topic)) ?? proposal;
     },
     decide: async (topics) => {
-      const response = await askController(broker, { kind: "deleteTopics", topics }, request.timeoutMs);
+      const changed = { operation: "DELETE", topics: topics.flatMap(({ name }) => name ?? []) } as const;
+      const requester = mayDeleteAll ? undefined : broker.access?.requesterOf(call.client, changed);
+      const response = await askController(broker, { kind: "deleteTopics", topics, requester }, request.timeoutMs);
       return response.kind === "failed" ? response : response.topics;
     },
   });
@@ -73,7 +75,9 @@ function denialOf(
   { name, topicId }: Doomed,
 ): (Outcome & Doomed) | null {
   const known = name ?? broker.image.topic(topicId)?.name;
-  if (known === undefined) return null;
+  // The controller may know the id already, but cannot authorize the client.
+  if (known === undefined)
+    return { name, topicId, ...refused(kafkaErrors.UNKNOWN_TOPIC_ID, "the topic id does not exist") };
   if (call.may("DELETE", "TOPIC", known) && (name === null || call.may("DESCRIBE", "TOPIC", name))) return null;
   const mayDescribe = call.sees("DESCRIBE", "TOPIC", known);
   if (mayDescribe && broker.image.topicByName(known) === undefined) {

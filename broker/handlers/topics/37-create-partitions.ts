@@ -41,7 +41,13 @@ async function grow(
       return (validateOnly ? null : quota.refusal(name, added)) ?? proposal;
     },
     decide: async (topics) => {
-      const response = await askController(broker, { kind: "createPartitions", topics, validateOnly }, timeoutMs);
+      const changed = { operation: "ALTER", topics: topics.map(({ name }) => name) } as const;
+      const requester = broker.access?.requesterOf(call.client, changed);
+      const response = await askController(
+        broker,
+        { kind: "createPartitions", topics, validateOnly, requester },
+        timeoutMs,
+      );
       return response.kind === "failed" ? response : response.topics;
     },
   });

@@ -10,6 +10,7 @@ import {
   partitionNotFound,
   type ApiError,
   topicNotFound,
+  unprocessable,
   serviceUnavailable,
 } from "./api-error.ts";
 import type { Caller } from "./callers.ts";
@@ -44,8 +45,14 @@ export async function topicToWrite(
   if (topicNameProblem(name) !== null || !broker.config().autoCreateTopicsEnable) return known;
   const mayCreate = caller.sees("CREATE", "CLUSTER", CLUSTER_NAME) || caller.may("CREATE", "TOPIC", name);
   if (!mayCreate) return forbidden("CREATE", `topic ${name}`);
-  await broker.autoCreator.create([name]);
-  return broker.image.topicByName(name) ?? serviceUnavailable("the topic cannot be created now");
+  const failures = await broker.autoCreator.createWithReasons([name], broker.access?.requesterOf(caller.identity));
+  const { violatedLimit, errorMessage } = failures.get(name) ?? {};
+  if (violatedLimit !== undefined) return unprocessable(`POLICY_VIOLATION: ${errorMessage}`);
+  // Another client may have created the topic, which then is not the tenant's.
+  const created = topicNamed(broker, { params, caller }, "WRITE");
+  return !isApiError(created) || created.status === 403
+    ? created
+    : serviceUnavailable("the topic cannot be created now");
 }
 
 /** The partition whose number stands in a path. */

@@ -55,7 +55,7 @@ export function restoredTopic(
 }
 
 function topicRowOf(state: State, { topic, from, hasHistory }: TopicToRestore, replicationFactor: number): TopicRow {
-  const { topicId, name, partitionCount, owner, madeIn, mirror, copiedConfig, closedLogs } = topic;
+  const { topicId, name, partitionCount, owner, madeIn, shares, mirror, copiedConfig, closedLogs } = topic;
   // Internal topics are loaded whole.
   const servesHistory = hasHistory && !isInternalTopic(name);
   const offer = servesHistory && topic.isTiered ? storeOffer(state) : null;
@@ -71,6 +71,7 @@ function topicRowOf(state: State, { topic, from, hasHistory }: TopicToRestore, r
     partitionCount,
     ...(owner ? { owner } : {}),
     ...(madeIn === undefined ? {} : { madeIn }),
+    ...(shares && { shares }),
     ...(mirror && { mirror }),
     ...(copiedConfig && { copiedConfig }),
     ...(closedLogs && { closedLogs }),

@@ -1,5 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { filterMatches } from "#contract/acls.ts";
+import { type AclRow, filterMatches } from "#contract/acls.ts";
+import type { UserRow } from "#contract/users.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import type { State } from "../state.ts";
@@ -17,7 +18,7 @@ export function decideAclsDeleteRequested(
   { security }: State,
   { request }: Extract<Event, { kind: "aclsDeleteRequested" }>,
 ): Decision {
-  const all = [...security.acls.values()];
+  const all = [...security.acls.values(), ...security.users.values().flatMap((user) => user.conditionalAcls ?? [])];
   let repeatsLeft = all.length + REPEATS_MAX;
   const filters = request.filters.map((filter) => {
     if (repeatsLeft < 0) return TOO_MANY;
@@ -25,9 +26,18 @@ export function decideAclsDeleteRequested(
     repeatsLeft -= deleted.length;
     return repeatsLeft < 0 ? TOO_MANY : { errorCode: kafkaErrors.NONE, errorMessage: null, deleted };
   });
-  const removedAcls = [...new Set(filters.flatMap(({ deleted }) => deleted))];
+  const removed = new Set(filters.flatMap(({ deleted }) => deleted));
   const answer = { kind: "admin", response: { kind: "deleteAcls", filters } } as const;
-  if (removedAcls.length === 0) return decided([], answer);
-  const rows = { decoyKey: security.decoyKey, users: [], acls: [], removedAcls };
+  if (removed.size === 0) return decided([], answer);
+  const users = [...security.users.values().flatMap((user) => withoutAcls(user, removed))];
+  const removedAcls = [...removed].filter(({ condition }) => condition === undefined);
+  const rows = { decoyKey: security.decoyKey, users, acls: [], removedAcls };
   return decided([{ kind: "security", rows }], answer);
+}
+
+/** The changed row, if the user has any of these ACLs as conditional ones. */
+function withoutAcls({ conditionalAcls = [], ...user }: UserRow, removed: ReadonlySet<AclRow>): UserRow[] {
+  const kept = conditionalAcls.filter((acl) => !removed.has(acl));
+  if (kept.length === conditionalAcls.length) return [];
+  return [kept.length === 0 ? user : { ...user, conditionalAcls: kept }];
 }

@@ -2,7 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { brokerId } from "#base/ids.ts";
 import { changeConfig, changeGroupConfig } from "#contract/change-config.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
-import type { AdminRequest, AdminResponse, Outcome } from "#contract/admin-calls.ts";
+import type { AdminRequest, AdminResponse, Outcome, Requester } from "#contract/admin-calls.ts";
 import type { GroupConfigRow } from "#contract/group-settings.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { sourceConfigOf } from "#contract/kept-config.ts";
@@ -20,6 +20,7 @@ import { plaintextProblem } from "../plaintext.ts";
 import { type State, topicByName, topicLayers } from "../state.ts";
 import { loosenedRows } from "../syncing/loosened-rows.ts";
 import { withoutStateSyncing, withStateSyncing } from "../syncing/state-topics.ts";
+import { foreignProblem, limitProblem } from "../tenant-checks.ts";
 import { withoutStoreChecks } from "../tiering/store-check.ts";
 import { isTiered } from "../tiering/store-location.ts";
 import { withConfiguredTiering } from "../tiering/topic-tiering.ts";
@@ -42,7 +43,7 @@ export function decideConfigsAlterRequested(
   const resources = event.request.resources.map((asked): Answered => {
     const { kind, name } = asked;
     if (kind === "group") return { kind, name, ...alterGroup(draft, asked, groups) };
-    const altered = alter(draft, asked);
+    const altered = alter(draft, asked, event.request.requester);
     if ("errorCode" in altered) return { kind, name, ...altered };
     applyAll(draft, [altered]);
     settings.push(altered);
@@ -68,7 +69,7 @@ export function decideConfigsAlterRequested(
   return { commits: [...commits, [...released, ...unthrottled, ...resized, ...settings]], answer };
 }
 
-function alter(state: State, asked: Asked): Change | Problem {
+function alter(state: State, asked: Asked, requester: Requester | undefined): Change | Problem {
   const changed = (kind: "topic" | "broker", current: ConfigMap): ConfigMap | Problem => {
     const resource = { kind, name: asked.name, isUserTopic: isUserTopic({ name: asked.name, config: current }) };
     const outcome = changeConfig(asked.replaces === true ? {} : current, asked.changes, resource);
@@ -83,15 +84,17 @@ function alter(state: State, asked: Asked): Change | Problem {
         errorMessage: `The topic '${asked.name}' does not exist.`,
       };
     }
+    const foreign = foreignProblem(state, requester, asked.name);
+    if (foreign !== null) return foreign;
     const topic = withoutStateSyncing(stored);
     const own = changed("topic", topic.config);
     if (isProblem(own)) return own;
     // While the topic is mirrored, the source's value takes the place of the cluster's default.
     const config = topic.mirror === undefined ? own : { ...sourceConfigOf(topic), ...own };
     const row = withConfiguredTiering(state, { ...withoutPendingMinIsr(topic, asked), config }, topic);
-    return typeof row === "string"
-      ? { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: row }
-      : { kind: "topic", row: withStateSyncing(state, row) };
+    if (typeof row === "string") return { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: row };
+    const violation = limitProblem(state, { namespace: requester?.namespace, topic: row });
+    return violation ?? { kind: "topic", row: withStateSyncing(state, row) };
   }
   if (asked.name !== "" && !isRegistered(state, asked.name)) {
     return { errorCode: kafkaErrors.INVALID_REQUEST, errorMessage: `Broker '${asked.name}' does not exist.` };

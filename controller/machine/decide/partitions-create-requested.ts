@@ -13,6 +13,7 @@ import { place } from "../placement.ts";
 import { targetOf } from "../reassignment.ts";
 import { type State, topicByName } from "../state.ts";
 import { drainConflict } from "../staying-brokers.ts";
+import { foreignProblem, limitProblem } from "../tenant-checks.ts";
 import { PARTITIONS_MAX } from "./topics-create-requested.ts";
 
 type Asked = Extract<AdminRequest, { kind: "createPartitions" }>["topics"][number];
@@ -25,6 +26,7 @@ export function decidePartitionsCreateRequested(
   event: Extract<Event, { kind: "partitionsCreateRequested" }>,
 ): Decision {
   const { request } = event;
+  const { requester } = request;
   const draft = draftOf(state);
   const counts = new Map<string, number>();
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
@@ -37,7 +39,9 @@ export function decidePartitionsCreateRequested(
           errorCode: kafkaErrors.INVALID_REQUEST,
           errorMessage: `Topic '${asked.name}' appears more than once in the request.`,
         }
-      : (mirrorProblem(draft, asked) ?? grow(draft, asked, { start: event.start + index, memory }));
+      : (foreignProblem(draft, requester, asked.name) ??
+        mirrorProblem(draft, asked) ??
+        grow(draft, asked, { start: event.start + index, memory, namespace: requester?.namespace }));
     if (!Array.isArray(grown)) return { name: asked.name, ...grown };
     applyAll(draft, grown);
     changes.push(grown);
@@ -57,7 +61,7 @@ function mirrorProblem(state: State, { name }: Asked): Problem | null {
 export function grow(
   state: State,
   asked: Asked,
-  { start, memory }: { start: number; memory: PartitionMemory },
+  { start, memory, namespace }: { start: number; memory: PartitionMemory; namespace?: string | undefined },
 ): Change[] | Problem {
   const topic = topicByName(state, asked.name);
   if (topic === null) {
@@ -70,6 +74,9 @@ export function grow(
   }
   const problem = countProblem(topic, asked.totalCount);
   if (problem !== null) return { errorCode: kafkaErrors.INVALID_PARTITIONS, errorMessage: problem };
+  const row: TopicRow = { ...topic, partitionCount: asked.totalCount };
+  const violation = limitProblem(state, { namespace, topic: row });
+  if (violation !== null) return violation;
   const added = asked.totalCount - topic.partitionCount;
   const placed =
     roomProblem(state, added) ?? memory.admit(state, 0, () => replicasOf(state, topic, { asked, added, start }));
@@ -78,7 +85,7 @@ export function grow(
     const partition = topic.partitionCount + index;
     return newPartition(state, topic, { partition, replicas });
   });
-  changes.push({ kind: "topic", row: { ...topic, partitionCount: asked.totalCount } });
+  changes.push({ kind: "topic", row });
   return changes;
 }
 

@@ -8,6 +8,7 @@ import { isReassigning } from "../reassignment.ts";
 import { begin, resizePlan } from "../relocations.ts";
 import { type State, topicByName } from "../state.ts";
 import { drainConflict, stayingCount } from "../staying-brokers.ts";
+import { limitProblem } from "../tenant-checks.ts";
 
 const BLOCKS: Readonly<Record<PlacementBlock, string>> = {
   NoSpareBroker: "too few brokers are running. Start or replace the brokers that are down.",
@@ -21,7 +22,7 @@ export function decideReplicationFactorRequested(
   state: State,
   event: Extract<Event, { kind: "replicationFactorRequested" }>,
 ): Decision {
-  const { topic: name, replicationFactor } = event.request;
+  const { topic: name, replicationFactor, requester } = event.request;
   const answer = (errorCode: number, errorMessage: string | null, remaining: number): Decision["answer"] => {
     const response: AdminResponse = { kind: "setReplicationFactor", errorCode, errorMessage, remaining };
     return { kind: "admin", response };
@@ -29,6 +30,10 @@ export function decideReplicationFactorRequested(
   const topic = topicByName(state, name);
   if (topic === null) {
     return decided([], answer(kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION, `Topic '${name}' does not exist.`, 0));
+  }
+  const violation = limitProblem(state, { namespace: requester?.namespace, topic, replicationFactor });
+  if (violation !== null) {
+    return decided([], { kind: "admin", response: { kind: "setReplicationFactor", ...violation, remaining: 0 } });
   }
   const stay = stayingCount(state);
   if (replicationFactor < 1 || replicationFactor > stay) {

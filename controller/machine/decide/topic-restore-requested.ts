@@ -31,7 +31,14 @@ export function decideTopicRestoreRequested(
   if (problem !== null) return respond(problem);
   // No Topic resource manages the new topic. Under its old name, the namespace that created it may adopt it.
   // It is no mirror either: its leaders close the logs of a mirrored topic.
-  const { owner: _, mirror: _mirror, closedLogs: _closedLogs, madeIn, ...unowned } = retained.topics[0]!;
+  const {
+    owner: _,
+    shares: _shares,
+    mirror: _mirror,
+    closedLogs: _closedLogs,
+    madeIn,
+    ...unowned
+  } = retained.topics[0]!;
   const claim = madeIn !== undefined && newName === unowned.name ? { madeIn } : {};
   const changes = restoredTopic(state, {
     topic: { ...unowned, ...claim, topicId: newTopicId, name: newName },

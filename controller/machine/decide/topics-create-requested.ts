@@ -20,6 +20,7 @@ import { type Assignments, PartitionMemory } from "../partition-memory.ts";
 import { place } from "../placement.ts";
 import { clusterConfigOf, collisionKey, type State } from "../state.ts";
 import { drainConflict, stayingCount } from "../staying-brokers.ts";
+import { limitProblem } from "../tenant-checks.ts";
 import { withConfiguredTiering } from "../tiering/topic-tiering.ts";
 
 type Answered = Extract<AdminResponse, { kind: "createTopics" }>["topics"][number];
@@ -49,7 +50,8 @@ export function decideTopicsCreateRequested(
       : (nameProblem(draft, topic.name) ?? reservedProblem(topic) ?? configProblem(topic));
     if (problem !== null) return refused(topic, problem);
     const topicId = event.topicIds[index]!;
-    const created = create(draft, topic, { topicId, start: event.start + index, memory });
+    const madeIn = isCoordinatorTopic(topic.name) ? undefined : (topic.owner ?? request.requester)?.namespace;
+    const created = create(draft, topic, { topicId, start: event.start + index, memory, madeIn });
     if ("errorCode" in created) return refused(topic, created);
     applyAll(draft, created.changes);
     changes.push(created.changes);
@@ -112,12 +114,20 @@ function configProblem({ config }: NewTopic): Problem | null {
   return problem === null ? null : { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: problem };
 }
 
+interface Creation {
+  readonly topicId: TopicId;
+  readonly start: number;
+  readonly memory: PartitionMemory;
+  /** The namespace of the Topic or User that creates the topic. */
+  readonly madeIn?: string | undefined;
+}
+
 export function create(
   draft: Draft,
   topic: NewTopic,
-  { topicId, start, memory }: { topicId: TopicId; start: number; memory: PartitionMemory },
+  { topicId, start, memory, madeIn }: Creation,
 ): { changes: Change[]; answer: Answered } | Problem {
-  const owned = topic.owner === undefined ? {} : { owner: topic.owner, madeIn: topic.owner.namespace };
+  const owned = { ...(topic.owner && { owner: topic.owner }), ...(madeIn !== undefined && { madeIn }) };
   const config = canonicalTopicConfig(topic.config);
   const unplaced = withConfiguredTiering(
     draft,
@@ -125,6 +135,11 @@ export function create(
     null,
   );
   if (typeof unplaced === "string") return { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: unplaced };
+  const { partitionCount, replicationFactor } = sizeOf(draft, topic);
+  // Before the placement, which takes long for many partitions. The placement rejects a size below 1.
+  const proposal = { namespace: madeIn, topic: { ...unplaced, partitionCount }, replicationFactor };
+  const violation = Math.min(partitionCount, replicationFactor) < 1 ? null : limitProblem(draft, proposal);
+  if (violation !== null) return violation;
   const assign = (): Placed =>
     topic.assignments === null ? placeByRule(draft, topic, start) : placeByHand(draft, topic.assignments);
   const placed = isCoordinatorTopic(topic.name) ? assign() : memory.admit(draft, 1, assign);
@@ -159,11 +174,19 @@ function placeByHand(state: State, assignments: Assignments): Placed {
   return roomProblem(state, assignments.length) ?? assignments;
 }
 
-function placeByRule(state: State, topic: NewTopic, start: number): Placed {
+function sizeOf(state: State, topic: NewTopic): Pick<NewTopic, "partitionCount" | "replicationFactor"> {
+  const { partitionCount, replicationFactor, assignments } = topic;
+  if (assignments !== null)
+    return { partitionCount: assignments.length, replicationFactor: assignments[0]?.length ?? 0 };
   const defaults = clusterConfigOf(state);
-  const partitionCount = topic.partitionCount === -1 ? defaults.numPartitions : topic.partitionCount;
-  const replicationFactor =
-    topic.replicationFactor === -1 ? defaults.defaultReplicationFactor : topic.replicationFactor;
+  return {
+    partitionCount: partitionCount === -1 ? defaults.numPartitions : partitionCount,
+    replicationFactor: replicationFactor === -1 ? defaults.defaultReplicationFactor : replicationFactor,
+  };
+}
+
+function placeByRule(state: State, topic: NewTopic, start: number): Placed {
+  const { partitionCount, replicationFactor } = sizeOf(state, topic);
   if (partitionCount <= 0) {
     const errorMessage = "Number of partitions was set to an invalid non-positive value.";
     return { errorCode: kafkaErrors.INVALID_PARTITIONS, errorMessage };

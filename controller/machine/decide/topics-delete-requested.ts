@@ -9,6 +9,7 @@ import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { type State, topicByName } from "../state.ts";
+import { foreignProblem } from "../tenant-checks.ts";
 import { purgesOf } from "../tiering/generations.ts";
 
 type Answered = Extract<AdminResponse, { kind: "deleteTopics" }>["topics"][number];
@@ -23,6 +24,8 @@ export function decideTopicsDeleteRequested(
   const topics = event.request.topics.map((asked): Answered => {
     const topic = topicOf(state, asked);
     if (typeof topic === "number") return { ...answer(asked), errorCode: topic, errorMessage: messages.get(topic)! };
+    const foreign = foreignProblem(state, event.request.requester, topic.name);
+    if (foreign !== null) return { ...answer(asked), ...foreign };
     if (isCoordinatorTopic(topic.name) && !isUserTopic(topic)) {
       const errorMessage = keptTopicProblem(topic.name, "deleted");
       return { ...answer(topic), errorCode: kafkaErrors.INVALID_TOPIC_EXCEPTION, errorMessage };

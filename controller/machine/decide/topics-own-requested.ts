@@ -1,5 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
+import { isSameShares, type TopicShares } from "#contract/conditional-acls.ts";
 import type { BrokerConfigLayers } from "#contract/config-values.ts";
 import { withKeptConfig, withoutKeptKeys } from "#contract/kept-config.ts";
 import { isSameOwner, isSameResource } from "#contract/resource-owner.ts";
@@ -9,6 +10,7 @@ import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { type State, topicLayers } from "../state.ts";
+import { limitProblem } from "../tenant-checks.ts";
 
 type Asked = Extract<AdminRequest, { kind: "ownTopics" }>["topics"][number];
 type Answered = Extract<AdminResponse, { kind: "ownTopics" }>["topics"][number];
@@ -36,6 +38,8 @@ export function decideTopicsOwnRequested(
       };
     }
     const row = withOwnership(topic, asked, defaults);
+    const violation = limitProblem(draft, { namespace: asked.owner?.namespace, topic: row });
+    if (violation !== null) return { topicId, ...violation };
     if (row !== topic) {
       const change: Change = { kind: "topic", row };
       applyAll(draft, [change]);
@@ -53,12 +57,19 @@ export function decideTopicsOwnRequested(
  */
 export function withOwnership(
   topic: TopicRow,
-  { owner, managedKeys = [] }: Asked,
+  { owner, managedKeys = [], shares }: Asked,
   defaults: readonly BrokerConfigLayers[],
 ): TopicRow {
-  if (isSameOwner(topic.owner, owner ?? undefined)) return withoutKeptKeys(topic, managedKeys);
+  if (isSameOwner(topic.owner, owner ?? undefined)) return withShares(withoutKeptKeys(topic, managedKeys), shares);
   const kept = isSameResource(topic.owner, owner) && !owner?.pendingDeletion ? topic : withKeptConfig(topic, defaults);
-  return withOwner(withoutKeptKeys(kept, managedKeys), owner);
+  const inherited = owner?.namespace === topic.owner?.namespace ? topic.shares : undefined;
+  return withShares(withOwner(withoutKeptKeys(kept, managedKeys), owner), shares ?? inherited ?? {});
+}
+
+function withShares(topic: TopicRow, shares: TopicShares | undefined): TopicRow {
+  if (shares === undefined || isSameShares(topic.shares, shares)) return topic;
+  const { shares: _, ...unshared } = topic;
+  return isSameShares(shares, undefined) ? unshared : { ...unshared, shares };
 }
 
 /** The namespace that created a topic has no claim to it once another one has owned it. */

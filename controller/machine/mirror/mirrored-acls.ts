@@ -1,18 +1,18 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { aclKey, aclProblem, type AclRow } from "#contract/acls.ts";
-import type { MirrorOutcome, MirrorRequest, Tenancy } from "#contract/mirror.ts";
+import type { MirrorOutcome, MirrorRequest } from "#contract/mirror.ts";
+import { isTenant } from "#contract/tenancy.ts";
 import type { Decision } from "../decision.ts";
 import type { State } from "../state.ts";
 import { accepted, rejected, responded } from "./outcomes.ts";
-import { isTenant } from "./tenants.ts";
 
 const USER_PREFIX = "User:";
 
 /** Adds and removes copied ACLs. An ACL that was created locally is neither marked nor removed. */
 export function mirrorAcls(
-  { security }: State,
+  { security, tenancy }: State,
   request: Extract<MirrorRequest, { kind: "mirrorAcls" }>,
-  { tenancy, decoyKey }: { tenancy: Tenancy | undefined; decoyKey: string },
+  { decoyKey }: { decoyKey: string },
 ): Decision {
   const added = new Map<string, AclRow>();
   const results = request.acls.map((acl): MirrorOutcome => {

@@ -11,10 +11,10 @@ import {
   type MirrorState,
   promotionKey,
   type SourceTopic,
-  type Tenancy,
 } from "#contract/mirror.ts";
 import { FLUSH_MESSAGES_KEY } from "#contract/record-protection.ts";
 import type { TopicRow } from "#contract/rows.ts";
+import type { Tenancy } from "#contract/tenancy.ts";
 import { MIN_ISR_KEY } from "#contract/size-defaults.ts";
 import { REMOTE_STORAGE_KEY } from "#contract/tiering-conflict.ts";
 import { applyAll, type Draft, draftOf } from "../apply.ts";
@@ -45,7 +45,7 @@ interface Work {
 export function mirrorTopics(
   state: State,
   sources: readonly SourceTopic[],
-  { topicIds, start, tenancy, checks }: Extract<Event, { kind: "mirrorAlterRequested" }>,
+  { topicIds, start, checks }: Extract<Event, { kind: "mirrorAlterRequested" }>,
 ): Decision {
   const draft = draftOf(state);
   const memory = new PartitionMemory();
@@ -61,7 +61,7 @@ export function mirrorTopics(
     if (topic === null) return problem ?? createMirror(work, source, topicIds[index]!);
     if (topic.mirror !== undefined && topic.mirror.state !== "checking") return problem ?? follow(work, topic, source);
     const obstacle =
-      problem ?? markingProblem(topic, source, tenancy) ?? emptinessProblem(topic, checks.get(topic.topicId));
+      problem ?? markingProblem(topic, source, state.tenancy) ?? emptinessProblem(topic, checks.get(topic.topicId));
     if (obstacle !== null) {
       if (topic.mirror !== undefined) add([{ kind: "topic", row: withoutMirror(topic) }]);
       return obstacle;
@@ -125,7 +125,7 @@ const exists = ({ name }: TopicRow, but: string): MirrorOutcome =>
 const unchecked = ({ name }: TopicRow): MirrorOutcome =>
   rejected(kafkaErrors.LEADER_NOT_AVAILABLE, `Not every leader has confirmed that topic ${name} is empty; retry.`);
 
-function markingProblem(topic: TopicRow, source: SourceTopic, tenancy: Tenancy | undefined): MirrorOutcome | null {
+function markingProblem(topic: TopicRow, source: SourceTopic, tenancy: Tenancy | null): MirrorOutcome | null {
   const tenant = ungrantedTenant(tenancy, topic);
   if (tenant !== undefined) {
     const message =

@@ -10,9 +10,11 @@ import type { SecurityLevel } from "../../resources/cluster-security.ts";
 import { namesOf, ownerOf, RESTART_CONTROLLER_ANNOTATION, SECURITY_ANNOTATION } from "../../specs/naming.ts";
 import { secretOf } from "../../specs/policies.ts";
 import { securedCluster } from "../../specs/secured-cluster.ts";
+import { securityRecordIn } from "../../specs/security-record.ts";
 import { isDeletedWithCluster } from "../../specs/stateful-set.ts";
 import type { Caches } from "../caches.ts";
 import type { ReconcilerPorts } from "../ports.ts";
+import { withRecordedLimits } from "../recorded-security.ts";
 import { tenancyOf } from "../tenant-limits.ts";
 import { backupOptionsOf } from "./backup-options.ts";
 import { acceptConfig } from "./cluster-config.ts";
@@ -198,7 +200,7 @@ export class ControlLink {
         isRolling: wasRolling(cluster) || wasReplacing(cluster),
         regularBrokers: cluster.spec.replicas,
       },
-      tenancy: tenancyOf(cluster),
+      tenancy: tenancyOf(withRecordedLimits(cluster, securityRecordIn(this.#tokenSecret))),
       countsByNode: cluster.spec.brokersPerNode !== undefined,
       tokens: at.tokens,
       isTlsOnly: this.#podsOf(cluster)?.every((pod) => pod.lacksCertificate !== true) === true,

@@ -9,6 +9,7 @@ import {
   type StorageId,
   topicId,
 } from "#base/ids.ts";
+import { TENANT_LIMITS } from "#contract/abilities.ts";
 import { changeConfig } from "#contract/change-config.ts";
 import { NO_BROKER_CONFIG } from "#contract/config-values.ts";
 import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
@@ -35,6 +36,7 @@ import type {
   RecoverOutcome,
 } from "../../ports/cluster-control.ts";
 import type { ClusterUpdate, ClusterOverview, ClusterQuestions } from "../../ports/cluster-overview.ts";
+import { limitRejection } from "./limit-rejection.ts";
 
 export const idOf = (digit: string) => topicId(digit.repeat(32));
 
@@ -45,6 +47,7 @@ export const brokerWith = (id: number, different: Partial<BrokerStatus> = {}): B
   endpoints: [],
   http: { host: "10.0.0.1", port: 8081 },
   rack: null,
+  abilities: [TENANT_LIMITS],
   isFenced: false,
   isShuttingDown: false,
   storageId: `disk-${id}` as StorageId,
@@ -275,6 +278,8 @@ export class FakeControl implements ClusterControl {
   #decide(request: AdminRequest): AdminResponse {
     const fine = { errorCode: 0, errorMessage: null };
     const { topics } = this.#status;
+    const rejection = limitRejection(this.#status, { request, tenancy: this.options.tenancy ?? null });
+    if (rejection !== null) return rejection;
     switch (request.kind) {
       case "createTopics":
         return { kind: "createTopics", topics: request.topics.map((topic) => ({ ...this.#create(topic), ...fine })) };

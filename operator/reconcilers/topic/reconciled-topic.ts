@@ -1,18 +1,16 @@
 import { kafkaErrors } from "#base/error-codes.ts";
+import type { Violation } from "#contract/tenant-policy.ts";
 import { objectKey, objectNameOf } from "../../ports/kubernetes.ts";
 import { type ClusterResource, isPaused, type TopicResource } from "../../specs/custom-resources.ts";
-import { problemOf } from "../admin-outcome.ts";
+import { problemOf, violationIn } from "../admin-outcome.ts";
 import type { Caches } from "../caches.ts";
 import type { Claims } from "../claims.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
-import type { KeyedMutex } from "../keyed-mutex.ts";
 import { acceptsDeletions, isLive, isOwnerUnread, lineageOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
-import { askToMove } from "../reassignment-requests.ts";
 import { awaitsRecord, clusterWithLimits } from "../recorded-security.ts";
 import { hasStatusChanged, StatusWriter } from "../status-writer.ts";
 import { isTakingOver } from "../taking-over.ts";
-import { limitsOf } from "../tenant-limits.ts";
 import { timestamp } from "../../resources/timestamp.ts";
 import { RETRY, type Reconciled } from "../work-queue.ts";
 import { topicStatus } from "./topic-conditions.ts";
@@ -28,8 +26,6 @@ const POLL_MS = 10_000;
 export interface TopicLinks {
   readonly caches: Caches;
   readonly names: Claims<TopicResource>;
-  /** By Cluster and namespace. */
-  readonly limitChecks: KeyedMutex;
 }
 
 /** One Topic: what its cluster's controller is asked for it, and its status. */
@@ -49,15 +45,10 @@ export class ReconciledTopic {
 
   async reconcile(read: TopicResource): Promise<Reconciled> {
     const topic = this.#status.latest(read);
-    const { caches, limitChecks } = this.#links;
-    const key = objectKey(clusterNameOf(topic));
+    const { caches } = this.#links;
     if (awaitsRecord(caches, topic)) return { requeueAfterMs: WAITING_MS, hasFailed: false };
     const cluster = clusterWithLimits(caches, clusterNameOf(topic));
-    const { namespace = "" } = topic.metadata;
-    const isLimited = cluster !== null && limitsOf(cluster, namespace).maxPartitions !== undefined;
-    const change = (): Promise<TopicObserved | null> => this.#change(topic, cluster);
-    // Two Topics must not both count on the same free partitions.
-    const observed = await (isLimited ? limitChecks.run(`${key} ${namespace}`, change) : change());
+    const observed = await this.#change(topic, cluster);
     if (observed === null) return RETRY;
     const plan = planTopic(observed);
     const isWritten = await this.#writeStatus(observed, plan);
@@ -65,7 +56,7 @@ export class ReconciledTopic {
     const isHeld = cluster !== null && isPaused(cluster);
     if (!isHeld && plan.requests.length > 0) return { requeueAfterMs: WAITING_MS, hasFailed: false };
     // No event of this topic tells that other topics have freed partitions, or that a missing Cluster is overdue.
-    const isPolled = plan.excess !== null || plan.blocker?.reason === "PartitionLimitExceeded" || cluster === null;
+    const isPolled = observed.violations.size > 0 || cluster === null;
     if (isPolled) return { requeueAfterMs: POLL_MS, hasFailed: false };
     return { requeueAfterMs: plan.partitions.reassigning > 0 ? PROGRESS_MS : null, hasFailed: false };
   }
@@ -84,43 +75,45 @@ export class ReconciledTopic {
     if (isDeleting && !areSuccessorsListed(this.#links.caches.topics, { ...succession, cluster })) return null;
     if (changesOwner && !(await isLive(this.#ports.kubernetes, topic))) return null;
     if (isDeleting && !(await acceptsDeletions(this.#ports.kubernetes, cluster))) return null;
-    const refusals = await this.#ask(requests, before);
+    const rejected = await this.#ask(requests, before);
     // The status tells of what was just done, which spares the API server a second write.
-    return { ...(await this.#observe(topic, cluster)), refusals };
+    return { ...(await this.#observe(topic, cluster)), ...rejected };
   }
 
   async #observe(topic: TopicResource, cluster: ClusterResource | null): Promise<TopicObserved> {
-    const known = { topic, conflicts: this.#links.names.conflictsOf(topic), cluster, refusals: new Map() };
-    const unknown = { ...known, status: null, budget: null };
+    const conflicts = this.#links.names.conflictsOf(topic);
+    const unknown = { topic, conflicts, cluster, refusals: new Map(), violations: new Map(), status: null };
     const control = this.#ports.controls.get(clusterNameOf(topic));
     if (cluster === null || control === null) return unknown;
     const overview = await control.read("topic", topicNameOf(topic));
     const lineage = await lineageOf(cluster, control);
     if (overview === null || lineage === null) return unknown;
-    const status = { ...overview, lineage };
-    const { namespace = "" } = topic.metadata;
-    const max = limitsOf(cluster, namespace).maxPartitions;
-    if (max === undefined) return { ...known, status, budget: null };
-    const usage = await control.read("partitionUsage", namespace);
-    return usage === null ? unknown : { ...known, status, budget: { ...usage, max } };
+    return { ...unknown, status: { ...overview, lineage } };
   }
 
   /** @returns what the controller refused, by what was asked. */
   async #ask(
     requests: readonly TopicRequest[],
     { topic, status }: TopicObserved,
-  ): Promise<ReadonlyMap<string, string>> {
+  ): Promise<Pick<TopicObserved, "refusals" | "violations">> {
     const cluster = clusterNameOf(topic);
     const { controls, kubernetes, logger } = this.#ports;
     const control = controls.get(cluster);
     const refusals = new Map<string, string>();
-    if (control === null) return refusals;
+    const violations = new Map<string, Violation>();
+    if (control === null) return { refusals, violations };
     for (const one of requests) {
-      const response = one.kind === "move" ? null : await control.admin(one.request);
+      const response = await control.admin(one.request);
       // A controller that restarts or moves to its own thread has not judged the request: it is sent again.
-      if (response?.kind === "failed" && response.errorCode === kafkaErrors.NOT_CONTROLLER) break;
-      const problem =
-        one.kind === "move" ? (await askToMove(control, one.request)).problem : response && problemOf(response);
+      if (response.kind === "failed" && response.errorCode === kafkaErrors.NOT_CONTROLLER) break;
+      const violation = violationIn(response);
+      if (violation !== null) {
+        violations.set(one.key, violation);
+        // A Topic that may not adopt the topic must not change it.
+        if (one.key === "own") break;
+        continue;
+      }
+      const problem = problemOf(response);
       const where = { cluster: objectKey(cluster), topic: topicNameOf(topic), what: one.key };
       if (problem !== null) {
         logger.warn("failed to update a topic", { ...where, why: problem });
@@ -133,7 +126,7 @@ export class ReconciledTopic {
       const event = requestEvent(one, status?.row ?? null);
       if (event !== null) kubernetes.event(topic, event);
     }
-    return refusals;
+    return { refusals, violations };
   }
 
   /** @returns false when writing failed. */

@@ -5,7 +5,6 @@ import type { Caches } from "../caches.ts";
 import { Claims } from "../claims.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
 import { conditionOf } from "../conditions.ts";
-import { KeyedMutex } from "../keyed-mutex.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { isReconciled, ResourceQueue } from "../resource-queue.ts";
 import { type Queue, WorkQueue } from "../work-queue.ts";
@@ -42,7 +41,7 @@ export function startTopics(
 ): RunningTopics {
   const { caches } = links;
   const names = new Claims(topicNameOf);
-  const reconciler = new TopicReconciler(ports, { caches, names, limitChecks: new KeyedMutex() });
+  const reconciler = new TopicReconciler(ports, { caches, names });
   const owners = new TopicOwners(ports, { ...links, names });
   const terms = new Map<string, string>();
   const topics = new ResourceQueue(ports, {

@@ -1,7 +1,9 @@
 import type { TopicRow } from "#contract/rows.ts";
+import { isGranted, isWithinPrefixes } from "#contract/tenancy.ts";
+import { nameViolation } from "#contract/tenant-policy.ts";
 import type { ClusterResource, TopicResource } from "../../specs/custom-resources.ts";
 import { isBound } from "../ownership.ts";
-import { hasAllowedPrefix, isAdoptionGranted, limitsOf } from "../tenant-limits.ts";
+import { tenancyOf } from "../tenant-limits.ts";
 
 /** One topic name in one cluster. */
 export interface ClaimedName {
@@ -33,7 +35,8 @@ export function claimBlocker(
       "which has not been restored. Choose another name.";
     return { reason: "AdoptionNotAllowed", message };
   }
-  if (row !== null && isAdoptionGranted(cluster, { namespace, topic: name })) return null;
+  const [tenancy, claim] = [tenancyOf(cluster), { namespace, topic: name }];
+  if (row !== null && isGranted(tenancy.adoption, claim)) return null;
   const isOwn = row === null || (row.madeIn === namespace && (owner?.namespace ?? namespace) === namespace);
   if (!isOwn) {
     const message =
@@ -41,11 +44,22 @@ export function claimBlocker(
       "or ask an administrator to add it to the Cluster's spec.allowedNamespaces.adoption.";
     return { reason: "AdoptionNotAllowed", message };
   }
-  const limits = limitsOf(cluster, namespace);
-  if (hasAllowedPrefix(limits, name)) return null;
-  const prefixes = (limits.topicPrefixes ?? []).map((prefix) => `"${prefix}"`).join(" or ");
-  const message =
-    `Topic names of namespace ${namespace} must start with ${prefixes} ` +
-    "(the Cluster's spec.allowedNamespaces.limits). Create a Topic with such a spec.topicName.";
-  return { reason: "NameNotAllowed", message };
+  if (row !== null && isWithinPrefixes(tenancy, claim)) return null;
+  const violation = nameViolation(tenancy, claim);
+  return violation && { reason: "NameNotAllowed", message: violation.errorMessage };
+}
+
+/** Why the Topic may not share its topic; null if it may, or shares nothing (docs/adr/0025). */
+export function sharingProblem(
+  { metadata: { namespace = "" }, spec }: TopicResource,
+  { cluster, row }: { cluster: ClusterResource; row: TopicRow },
+): string | null {
+  if (spec.sharedWith === undefined || namespace === cluster.metadata.namespace) return null;
+  const isCreator = row.madeIn === namespace;
+  if (isCreator && isWithinPrefixes(tenancyOf(cluster), { namespace, topic: row.name })) return null;
+  const cause = isCreator ? "is outside the namespace's topicPrefixes" : "was adopted";
+  return (
+    `The topic ${cause}, so namespace ${namespace} cannot share it. Remove spec.sharedWith, and ask an ` +
+    "administrator for an entry in the Cluster's spec.allowedNamespaces.access."
+  );
 }

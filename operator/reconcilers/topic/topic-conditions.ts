@@ -51,7 +51,9 @@ function readyOf(observed: TopicObserved, plan: TopicPlan): ConditionState {
   }
   const shrink = shrinkProblem(topic.spec, row);
   if (shrink !== null) return condition("False", "PartitionsCannotShrink", shrink);
-  if (plan.excess !== null) return condition("False", "PartitionLimitExceeded", plan.excess);
+  const [violation] = observed.violations.values();
+  if (violation !== undefined) return condition("False", violation.violatedLimit, violation.errorMessage);
+  if (plan.sharingProblem !== null) return condition("False", "SharingNotAllowed", plan.sharingProblem);
   return (
     unfulfilled(observed, plan) ??
     mirroredOf(row) ??

@@ -1,15 +1,12 @@
 import { assert } from "#base/assert.ts";
 import type { AdminRequest } from "#contract/admin-calls.ts";
+import { isSameShares, type TopicShares } from "#contract/conditional-acls.ts";
 import { isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
 import { withoutKeptKeys } from "#contract/kept-config.ts";
 import { isSameOwner, isSameResource } from "#contract/resource-owner.ts";
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
-import {
-  countingNamespaceOf,
-  NO_PARTITIONS,
-  type PartitionHealth,
-  type TopicOverview,
-} from "../../ports/cluster-overview.ts";
+import type { ViolatedLimit, Violation } from "#contract/tenant-policy.ts";
+import { NO_PARTITIONS, type PartitionHealth, type TopicOverview } from "../../ports/cluster-overview.ts";
 import type { ClusterResource, TopicResource } from "../../specs/custom-resources.ts";
 import { managedKeys, topicCreation, type TopicUpdate, topicUpdates, validConfig } from "../../specs/topic-requests.ts";
 import { awaitsRacks } from "../cluster/plans/rack-plan.ts";
@@ -17,8 +14,7 @@ import { awaitsNodes } from "../cluster/plans/spread-plan.ts";
 import { AWAITS_RESTORE, type ConflictAdvice, type ReferenceBlocker, referenceBlocker } from "../cluster-reference.ts";
 import { holderOf, isBound, ownerOf } from "../ownership.ts";
 import { deletionDelayMsOf } from "./deletion-delay.ts";
-import { type PartitionBudget, partitionExcess } from "./partition-limit.ts";
-import { type ClaimBlocker, claimBlocker } from "./topic-claim.ts";
+import { type ClaimBlocker, claimBlocker, sharingProblem } from "./topic-claim.ts";
 import { conflictAdvice, successorsAmong } from "./topic-successors.ts";
 
 export interface TopicObserved {
@@ -28,8 +24,8 @@ export interface TopicObserved {
   readonly cluster: ClusterResource | null;
   /** Null while the cluster's controller is not active. */
   readonly status: (TopicOverview & { readonly lineage: string }) | null;
-  /** Null if the Topic's namespace has no partition limit. */
-  readonly budget: PartitionBudget | null;
+  /** The requests that exceed a limit of the namespace, by kind of request. */
+  readonly violations: ReadonlyMap<string, Violation>;
   /** Errors of the requests that the controller last rejected, by kind of request. */
   readonly refusals: ReadonlyMap<string, string>;
 }
@@ -44,7 +40,7 @@ export type TopicRequest =
 export type BlockerReason =
   | ReferenceBlocker["reason"]
   | ClaimBlocker["reason"]
-  | "PartitionLimitExceeded"
+  | ViolatedLimit
   | "ReservedName"
   | "ControllerNotReady"
   | "WaitingForRestore"
@@ -63,8 +59,8 @@ export interface TopicPlan {
   readonly partitions: PartitionHealth;
   /** Invalid configuration entries, one message each. */
   readonly problems: readonly string[];
-  /** Why no partitions are added; null when the namespace's limit is not exceeded. */
-  readonly excess: string | null;
+  /** Why `spec.sharedWith` is not applied. */
+  readonly sharingProblem: string | null;
 }
 
 export const topicNameOf = ({ metadata, spec }: TopicResource): string => spec.topicName ?? metadata.name;
@@ -79,7 +75,7 @@ export function planTopic(observed: TopicObserved): TopicPlan {
     row: null,
     partitions: NO_PARTITIONS,
     problems: [],
-    excess: null,
+    sharingProblem: null,
   });
   const adviceOn: ConflictAdvice = (conflict) => conflictAdvice(topic, { ...conflict, name });
   const referred = referenceBlocker(topic, { ...contendersOf(observed), name, cluster, adviceOn });
@@ -94,9 +90,9 @@ export function planTopic(observed: TopicObserved): TopicPlan {
   if (foreign !== null) return blocked(foreign.reason, foreign.message, foreign.requests);
   const denied = claimBlocker(topic, { cluster, name, row, lineage });
   if (denied !== null) return blocked(denied.reason, denied.message);
-  const excess = partitionExcess(topic, { row, budget: observed.budget });
-  const isNewToNamespace = row === null || countingNamespaceOf(row) !== topic.metadata.namespace;
-  if (excess !== null && isNewToNamespace) return blocked("PartitionLimitExceeded", excess);
+  const { violations } = observed;
+  const violation = violations.get("create") ?? violations.get("own");
+  if (violation !== undefined) return blocked(violation.violatedLimit, violation.errorMessage);
   if (row === null && awaitsRacks(cluster, status.brokers)) {
     return blocked("RacksPending", "The topic is created when the racks of the cluster's brokers are known.");
   }
@@ -108,12 +104,14 @@ export function planTopic(observed: TopicObserved): TopicPlan {
   }
   const { problems } = validConfig(topic.spec);
   const owner = ownerOf(topic, lineage);
+  const unshared = row && sharingProblem(topic, { cluster, row });
+  const shares = unshared === null ? (topic.spec.sharedWith ?? {}) : {};
   const wanted: TopicRequest[] =
     row === null
       ? [{ kind: "ask", key: "create", request: topicCreation(topic.spec, { name, owner }) }]
-      : upkeep(observed, { row, partitions, owner });
-  const requests = wanted.filter(({ key }) => key !== "grow" || excess === null);
-  return { requests, blocker: null, row, partitions, problems, excess };
+      : upkeep(observed, { row, partitions, owner, shares });
+  const requests = wanted.filter(({ key }) => !violations.has(key));
+  return { requests, blocker: null, row, partitions, problems, sharingProblem: unshared };
 }
 
 /**
@@ -159,13 +157,21 @@ function foreignOwner(
   };
 }
 
-function upkeep(
-  { topic }: TopicObserved,
-  { row, partitions, owner }: { row: TopicRow; partitions: PartitionHealth; owner: TopicOwner },
-): TopicRequest[] {
-  const ownership = { topicId: row.topicId, owner, managedKeys: managedKeys(topic.spec, row) };
+interface Upkeep {
+  readonly row: TopicRow;
+  readonly partitions: PartitionHealth;
+  readonly owner: TopicOwner;
+  readonly shares: TopicShares;
+}
+
+function upkeep({ topic }: TopicObserved, { row, partitions, owner, shares }: Upkeep): TopicRequest[] {
+  const ownership = { topicId: row.topicId, owner, managedKeys: managedKeys(topic.spec, row), shares };
   const requests: TopicRequest[] = [];
-  if (!isSameOwner(row.owner, owner) || withoutKeptKeys(row, ownership.managedKeys) !== row) {
+  if (
+    !isSameOwner(row.owner, owner) ||
+    !isSameShares(row.shares, shares) ||
+    withoutKeptKeys(row, ownership.managedKeys) !== row
+  ) {
     const key = row.owner?.uid === owner.uid ? "bind" : "own";
     requests.push({ kind: "ask", key, request: { kind: "ownTopics", topics: [ownership] } });
   }
@@ -173,5 +179,9 @@ function upkeep(
   if (partitions.awaitingRestore.count > 0) return requests;
   // Which keys are kept is known only once the controller has stored the new owner.
   const resetsOmittedKeys = isSameResource(row.owner, owner) && row.owner?.pendingDeletion === undefined;
-  return [...requests, ...topicUpdates(topic.spec, { row, factors: partitions.factors }, { resetsOmittedKeys })];
+  const requester = { namespace: owner.namespace };
+  return [
+    ...requests,
+    ...topicUpdates(topic.spec, { row, factors: partitions.factors }, { resetsOmittedKeys, requester }),
+  ];
 }

@@ -1,8 +1,9 @@
 import type { TopicOwner } from "#contract/rows.ts";
+import { isGranted } from "#contract/tenancy.ts";
 import type { Cache } from "../../ports/kubernetes.ts";
 import type { ClusterResource, TopicResource } from "../../specs/custom-resources.ts";
 import { type Advice, isAllowed } from "../cluster-reference.ts";
-import { isAdoptionGranted } from "../tenant-limits.ts";
+import { tenancyOf } from "../tenant-limits.ts";
 
 /* Which Topics keep a topic from being deleted with its owner (docs/adr/0034). */
 
@@ -16,9 +17,10 @@ interface Succession {
 
 /** The namespaces whose Topics may take over the topic: its owner's, the Cluster's, and any with an adoption grant. */
 function successorNamespaces({ cluster, name, owner }: Succession): readonly string[] {
+  const { adoption } = tenancyOf(cluster);
   const granted = (cluster.spec.allowedNamespaces?.adoption ?? [])
     .flatMap(({ namespaces }) => namespaces)
-    .filter((namespace) => isAllowed(cluster, namespace) && isAdoptionGranted(cluster, { namespace, topic: name }));
+    .filter((namespace) => isAllowed(cluster, namespace) && isGranted(adoption, { namespace, topic: name }));
   return [owner.namespace, cluster.metadata.namespace ?? "", ...granted];
 }
 

@@ -1,6 +1,7 @@
 import { bindingFiles, type ClientAccess } from "#contract/client-access.ts";
 import { changeOfUser, type ManagedUser } from "#contract/managed-user.ts";
 import type { UserRow } from "#contract/users.ts";
+import type { TenantStanding } from "../../ports/cluster-overview.ts";
 import { objectKey } from "../../ports/kubernetes.ts";
 import { aclsOf } from "../../resources/user-acls.ts";
 import { hasCertificate, hasPassword, hasSecret } from "../../resources/user.ts";
@@ -20,7 +21,6 @@ import type { ReconcilerPorts } from "../ports.ts";
 import { awaitsRecord, clusterWithLimits, isSecurityRemoved } from "../recorded-security.ts";
 import { hasStatusChanged, StatusWriter } from "../status-writer.ts";
 import { isTakingOver } from "../taking-over.ts";
-import { hasAllowedPrefix, limitsOf } from "../tenant-limits.ts";
 import { timestamp } from "../../resources/timestamp.ts";
 import { RETRY, type Reconciled } from "../work-queue.ts";
 import { type UserOutcome, userStatus } from "./user-conditions.ts";
@@ -38,6 +38,7 @@ import { type SecretError, UserSecret } from "./user-secret.ts";
 
 const RESYNC_MS = 30_000;
 const WAITING_MS = 2000;
+const NO_TENANT: TenantStanding = { areLimitsEnforced: false, heldPrefixes: [] };
 
 export interface UserLinks {
   readonly caches: Caches;
@@ -120,7 +121,7 @@ export class ReconciledUser {
     // Asked first: a user that is read just before the restore creates it would look missing.
     const awaitsRestore = (await control?.read("awaitsRestore")) ?? null;
     const current = (await control?.read("user", kafkaName)) ?? null;
-    const acls = [...aclsOf(user.spec, kafkaName), ...(current?.acls ?? [])];
+    const acls = [...aclsOf(user.spec, kafkaName), ...(current?.acls ?? []), ...(current?.row?.conditionalAcls ?? [])];
     const named = acls.flatMap((acl) => (acl.resourceType === "TOPIC" ? acl.resourceName : []));
     const rows = (await control?.read("topicRows", [...new Set(named)])) ?? null;
     const topics = new Map(rows?.map((row) => [row.name, row]));
@@ -129,20 +130,19 @@ export class ReconciledUser {
     const { listener } = user.spec;
     const trust = caches.get("ConfigMap", { namespace: name.namespace, name: namesOf(name.name).trust });
     const { namespace = "" } = user.metadata;
-    const limits = cluster === null ? {} : limitsOf(cluster, namespace);
+    const standing =
+      namespace === name.namespace ? NO_TENANT : ((await control?.read("tenantStanding", namespace)) ?? null);
     const login = hasPassword(user.spec) ? "password" : hasCertificate(user.spec) ? "certificate" : "serviceAccount";
     return {
       user,
       conflicts: names.conflictsOf(user),
       cluster,
-      current: rows === null || lineage === null || awaitsRestore === null ? null : current,
+      current: rows === null || lineage === null || awaitsRestore === null || standing === null ? null : current,
       awaitsRestore: awaitsRestore === true,
       lineage: lineage ?? "",
       namespacesInUse: () => names.namespacesOf(name),
-      isOwnTopic: (topic) => {
-        const row = topics.get(topic);
-        return row?.owner?.namespace === namespace && row?.madeIn === namespace && hasAllowedPrefix(limits, topic);
-      },
+      topics,
+      standing: standing ?? NO_TENANT,
       isSecurityRemoved: cluster !== null && isSecurityRemoved(caches, cluster),
       access:
         cluster === null || !isSecurityKnown(cluster)

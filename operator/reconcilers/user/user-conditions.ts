@@ -44,7 +44,9 @@ function readyOf(observed: UserObserved, plan: UserPlan, { problem }: UserOutcom
     const message =
       `The Cluster does not allow namespace ${user.metadata.namespace} these ACLs: ${named}. Allow them in the ` +
       "Cluster's spec.allowedNamespaces.access, where an entry without allow grants only Read, Write and Describe on " +
-      "topics, or create the topic with a Topic in this namespace. All other ACLs are applied.";
+      "topics, or create the topic with a Topic in this namespace, or ask its owner to list this namespace in " +
+      "spec.sharedWith. All other ACLs are applied." +
+      (observed.standing.areLimitsEnforced ? "" : " ACLs on a prefix or a shared topic need brokers of 0.8.0.");
     return condition("False", "AccessNotAllowed", message);
   }
   const name = kafkaNameOf(user);

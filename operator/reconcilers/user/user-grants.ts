@@ -1,20 +1,14 @@
 import { type AclRow, aclKey, EVERY_HOST, impliedBy, type Operation, type ResourceType } from "#contract/acls.ts";
 import { isIdAcl, patternCovers } from "#contract/default-ids.ts";
+import { PLACEHOLDER } from "#contract/tenancy.ts";
 import type { NamespaceGrant } from "../../resources/permissions.ts";
 import { kafkaEnumName, patternOf } from "../../resources/user-acls.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
 import { isAllowed } from "../cluster-reference.ts";
-import { limitsOf } from "../tenant-limits.ts";
+import { conditionsOf, isOfOwnTopic, type TenantTopics } from "./topic-grants.ts";
 
-export interface RequestedPermissions {
+export interface RequestedPermissions extends TenantTopics {
   readonly acls: readonly AclRow[];
-  readonly cluster: ClusterResource;
-  /** Of the User. */
-  readonly namespace: string;
-  /** Whether a Topic of that namespace has made the topic, and has it still. */
-  readonly isOwnTopic: (name: string) => boolean;
-  /** The namespaces of the Cluster's Users. */
-  readonly namespacesInUse: () => readonly string[];
 }
 
 export interface GrantedPermissions {
@@ -24,7 +18,6 @@ export interface GrantedPermissions {
   readonly excluded: readonly AclRow[];
 }
 
-const PLACEHOLDER = "{namespace}";
 /** What follows the placeholder can continue the name of a namespace: team-* covers team-b-*. */
 const AMBIGUOUS = /\{namespace\}[-a-z0-9*]/;
 /** What an entry without `allow` grants on topics. On groups and transactional ids it grants every operation. */
@@ -32,19 +25,18 @@ const DEFAULT_TOPIC_OPERATIONS: readonly Operation[] = ["READ", "WRITE", "DESCRI
 
 /**
  * What a User may have of the rights that it asks for. In its Cluster's own namespace that is everything. A User of
- * another namespace may have topics of its own, and what `spec.allowedNamespaces.access` of the Cluster names.
+ * another namespace may have its own and shared topics, and what `spec.allowedNamespaces.access` names.
  * Its Deny ACLs are always kept: without one, its Allow ACLs and those of `User:*` would give more than it asked for.
  */
 export function grantedPermissions(asked: RequestedPermissions): GrantedPermissions {
-  const { acls, cluster, namespace, isOwnTopic } = asked;
+  const { acls, cluster, namespace } = asked;
   if (namespace === cluster.metadata.namespace) return { granted: acls, refused: [], excluded: [] };
   const grants = grantsOf(cluster, namespace);
-  const hasPartitionLimit = limitsOf(cluster, namespace).maxPartitions !== undefined;
+  const conditionOf = conditionsOf(asked);
   const ofOthers = namesOfLongerNamespaces(asked);
   const [granted, excluded] = [new Map<string, AclRow>(), new Map<string, AclRow>()];
   const tryGrant = (acl: AclRow, entries: readonly NamespaceGrant[]): boolean => {
-    const isOfOwnTopic = acl.resourceType === "TOPIC" && acl.patternType === "LITERAL" && isOwnTopic(acl.resourceName);
-    const isOwn = isOfOwnTopic && !(hasPartitionLimit && allowsNewPartitions(acl));
+    const isOwn = isOfOwnTopic(asked, acl);
     const covering = entries
       .filter((grant) => isOperationIn(grant, acl))
       .flatMap((grant) => namesOf(grant, acl.resourceType))
@@ -67,12 +59,20 @@ export function grantedPermissions(asked: RequestedPermissions): GrantedPermissi
   };
   const refused: AclRow[] = [];
   const withoutAllow = grants.filter(({ allow }) => allow === undefined);
+  const ungranted: AclRow[] = [];
   for (const acl of acls) {
     if (acl.permission === "DENY") granted.set(aclKey(acl), acl);
-    else if (!tryGrant(acl, grants)) refused.push(acl);
+    else if (!tryGrant(acl, grants)) ungranted.push(acl);
+  }
+  for (const acl of ungranted) {
+    const condition = conditionOf(acl);
+    if (condition === null) refused.push(acl);
+    else granted.set(aclKey(acl), { ...acl, condition });
   }
   // The clients of a User that requests All can still produce and consume.
-  for (const acl of refused.filter(({ resourceType, operation }) => resourceType === "TOPIC" && operation === "ALL")) {
+  for (const acl of ungranted.filter(
+    ({ resourceType, operation }) => resourceType === "TOPIC" && operation === "ALL",
+  )) {
     if (!withoutAllow.some((grant) => covers(grant, { acl, namespace }))) continue;
     for (const operation of DEFAULT_TOPIC_OPERATIONS) tryGrant({ ...acl, operation }, withoutAllow);
   }
@@ -81,10 +81,6 @@ export function grantedPermissions(asked: RequestedPermissions): GrantedPermissi
 
 const covers = (grant: NamespaceGrant, { acl, namespace }: { acl: AclRow; namespace: string }): boolean =>
   namesOf(grant, acl.resourceType).some((name) => patternCovers(expand(name, namespace), acl));
-
-/** Through the Kafka API, where the operator cannot enforce a limit. */
-const allowsNewPartitions = ({ permission, operation }: AclRow): boolean =>
-  permission === "ALLOW" && (operation === "ALL" || operation === "ALTER" || operation === "CREATE");
 
 const grantsOf = (cluster: ClusterResource, namespace: string): NamespaceGrant[] =>
   (cluster.spec.allowedNamespaces?.access ?? []).filter(

@@ -5,6 +5,7 @@ import { aclText } from "../../resources/user-acls.ts";
 import type { UserSpec } from "../../resources/user.ts";
 import { clusterIn, type UserResource, userIn } from "../../specs/custom-resources.ts";
 import { listenerAccessOf } from "../../specs/listener-access.ts";
+import { topicWith } from "../testing/fake-controls.ts";
 import { clusterObject, userObject } from "../testing/world.ts";
 import { kafkaNameOf, planUser, type UserObserved, type UserPlan } from "./user-plan.ts";
 
@@ -20,7 +21,8 @@ function observe(user: UserResource, spec: Partial<ClusterSpec> = {}, over: Part
     cluster,
     current: { row: undefined, acls: [], quotas: {} },
     lineage: "live",
-    isOwnTopic: () => false,
+    topics: new Map(),
+    standing: { areLimitsEnforced: true, heldPrefixes: [] },
     namespacesInUse: () => [],
     access: listenerAccessOf(cluster, { trust: null }),
     ...over,
@@ -113,7 +115,9 @@ describe("a User of another namespace", () => {
       access: [{ topics: ["own", "own*", "*", "other"], groups: ["g"], roles: ["Consumer"] }],
       acls: [{ resource: { type: "Cluster" }, operations: ["Create"] }],
     });
-    const plan = planUser(observe(user, allowing(), { isOwnTopic: (name) => name === "own" }));
+    const owner = { namespace: "team", name: "own", uid: "2", deletionPolicy: "Delete" } as const;
+    const topics = new Map([["own", topicWith({ name: "own", owner, madeIn: "team" })]]);
+    const plan = planUser(observe(user, allowing(), { topics }));
     expect(rightsOf(plan)).toEqual({
       blocker: null,
       granted: ["Allow READ on topic own"],

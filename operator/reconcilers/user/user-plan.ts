@@ -2,7 +2,9 @@ import { assert } from "#base/assert.ts";
 import type { AclRow } from "#contract/acls.ts";
 import type { CurrentUser, ManagedUser } from "#contract/managed-user.ts";
 import { ADMIN_USER, managedPrincipalOf } from "#contract/users.ts";
-import { hasCertificate, hasPassword, hasSecret, isGroup, quotasIn, usernameOf } from "../../resources/user.ts";
+import type { TopicRow } from "#contract/rows.ts";
+import type { TenantStanding } from "../../ports/cluster-overview.ts";
+import { hasCertificate, hasPassword, hasSecret, isGroup, usernameOf } from "../../resources/user.ts";
 import { aclsOf, aclsWithDefaults } from "../../resources/user-acls.ts";
 import { listenersOf } from "../../specs/broker-json.ts";
 import type { ClusterResource, UserResource } from "../../specs/custom-resources.ts";
@@ -18,7 +20,7 @@ import {
 import { awaitsCaCertificate } from "../conditions.ts";
 import { holderOf } from "../ownership.ts";
 import { limitsOf } from "../tenant-limits.ts";
-import { grantedPermissions } from "./user-grants.ts";
+import { type GrantedPermissions, grantedPermissions } from "./user-grants.ts";
 import { conflictAdvice, ownershipBlocker } from "./user-ownership.ts";
 
 export interface UserObserved {
@@ -32,7 +34,9 @@ export interface UserObserved {
   readonly awaitsRestore?: boolean;
   /** The result of `lineageOf`; meaningless while `current` is null. */
   readonly lineage: string;
-  readonly isOwnTopic: (name: string) => boolean;
+  /** The topics that the ACLs of the User or its user name. */
+  readonly topics: ReadonlyMap<string, TopicRow>;
+  readonly standing: TenantStanding;
   /** The namespaces of the Cluster's Users. */
   readonly namespacesInUse: () => readonly string[];
   /** How the User's clients connect; null where the Cluster has no such listener, or its address is not known yet. */
@@ -98,7 +102,7 @@ export function tenantOf({ user, cluster }: UserObserved): ManagedUser["tenant"]
   const { namespace = "" } = user.metadata;
   if (cluster === null || namespace === cluster.metadata.namespace) return undefined;
   const { maxQuotas = {} } = limitsOf(cluster, namespace);
-  return { maxQuotas: quotasIn({ quotas: maxQuotas }) ?? {} };
+  return { maxQuotas };
 }
 
 export function planUser(observed: UserObserved): UserPlan {
@@ -136,22 +140,29 @@ export function planUser(observed: UserObserved): UserPlan {
   if (excess !== null) return blocked(excess.reason, excess.message);
   const acls = aclsOf(user.spec, name);
   const { namespace = "" } = user.metadata;
-  const { isOwnTopic, namespacesInUse } = observed;
-  const { granted, refused, excluded } = grantedPermissions({ acls, cluster, namespace, isOwnTopic, namespacesInUse });
+  const { granted, refused, excluded } = permissionsOf(observed, acls);
   // Users of other namespaces get no default transactional ids: the Cluster must grant them.
   const all = namespace === cluster.metadata.namespace ? aclsWithDefaults(user, name) : [...granted, ...excluded];
   return { blocker: hasSecret(user.spec) ? listenerBlocker(observed, cluster) : null, acls: all, refused, excluded };
 }
 
+function permissionsOf(observed: UserObserved, acls: readonly AclRow[]): GrantedPermissions {
+  const { user, cluster, topics, standing, namespacesInUse } = observed;
+  assert(cluster !== null, "a User with ACLs has a Cluster");
+  const { namespace = "" } = user.metadata;
+  return grantedPermissions({ acls, cluster, namespace, topics, ...standing, namespacesInUse });
+}
+
 /** The ACLs that were created for this User resource earlier, and that the Cluster still permits. */
-export function keptAcls({ user, cluster, current, isOwnTopic, namespacesInUse }: UserObserved): AclRow[] {
-  assert(cluster !== null && current !== null, "a stored user has a Cluster and a controller");
+export function keptAcls(observed: UserObserved): AclRow[] {
+  const { user, current } = observed;
+  assert(current !== null, "a stored user has a controller");
   const principal = managedPrincipalOf(kafkaNameOf(user));
   const acls = current.acls.filter(
     (acl) => acl.principal === principal && acl.isManaged === true && acl.origin !== "exclusion",
   );
-  const { namespace = "" } = user.metadata;
-  const { granted, excluded } = grantedPermissions({ acls, cluster, namespace, isOwnTopic, namespacesInUse });
+  const conditional = (current.row?.conditionalAcls ?? []).map(({ condition: _, ...acl }) => acl);
+  const { granted, excluded } = permissionsOf(observed, [...acls, ...conditional]);
   return [...granted, ...excluded];
 }
 

@@ -1,0 +1,28 @@
+import type { TopicRow } from "#contract/rows.ts";
+import { countingNamespaceOf } from "#contract/tenancy.ts";
+
+export interface NamespaceUsage {
+  readonly partitionCount: number;
+}
+
+/** By namespace. It is updated with each topic, so that checking a limit reads no other topic. */
+export type NamespaceUsages = ReadonlyMap<string, NamespaceUsage>;
+
+type ChangingUsages = Pick<NamespaceUsages, "get"> & {
+  set(namespace: string, usage: NamespaceUsage): void;
+  delete(namespace: string): void;
+};
+
+export function countUsage(usages: ChangingUsages, topic: TopicRow | undefined, sign: 1 | -1): void {
+  const namespace = topic && countingNamespaceOf(topic);
+  if (topic === undefined || namespace === undefined) return;
+  const partitionCount = (usages.get(namespace)?.partitionCount ?? 0) + sign * topic.partitionCount;
+  if (partitionCount === 0) usages.delete(namespace);
+  else usages.set(namespace, { partitionCount });
+}
+
+export function usagesOf(topics: readonly TopicRow[]): NamespaceUsages {
+  const usages = new Map<string, NamespaceUsage>();
+  for (const topic of topics) countUsage(usages, topic, 1);
+  return usages;
+}
