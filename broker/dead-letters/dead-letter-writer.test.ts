@@ -423,8 +423,12 @@ describe("the permissions of the principal who named the topic", () => {
     await scene.pass(RETRIES_MS);
     expect([scene.waiting, scene.broker.asked]).toEqual([["CreateNotAuthorized 1"], []]);
     scene.allow(["ALL", "dlq.g"], ["ALL", "dlq.other"]);
+    const owner = { namespace: "team", name: "ann", uid: "1", deletionPolicy: "Delete" } as const;
+    scene.broker.apply({ security: { decoyKey: "d", users: [{ name: "ann", verifiers: {}, owner }], acls: [] } });
     await scene.pass(RETRIES_MS);
-    expect(scene.broker.asked).toMatchObject([{ kind: "createTopics", topics: [{ name: "dlq.g", config: OPT_IN }] }]);
+    expect(scene.broker.asked).toMatchObject([
+      { kind: "createTopics", topics: [{ name: "dlq.g", config: OPT_IN }], requester: { namespace: "team" } },
+    ]);
     expect(scene.offsets).toEqual([0]);
     scene.configure({ [DEAD_LETTER_TOPIC_KEY]: "dlq.other" });
     await scene.reject(["b"]);

@@ -184,11 +184,12 @@ describe("the import", () => {
         },
       ],
     };
-    const topics = [backedUpTopic("t", { owner: bound, madeIn: "old" })];
+    const topics = [backedUpTopic("t", { owner: bound, madeIn: "old", shares: { read: ["apps"] } })];
     const security = { decoyKey: "k", users, acls: [] };
     await cluster.admin(offerOf({ topics, security, brokerConfigs: [{ broker: "", config }], ...rows }));
     const { state } = cluster;
     expect([cluster.topic().owner, cluster.topic().madeIn]).toEqual([{ ...owner, namespace: "new" }, "new"]);
+    expect(cluster.topic().shares).toEqual({ read: ["apps"] });
     expect(state.security.users.get("tenant")?.owner).toEqual({ ...owner, namespace: "apps" });
     expect(state.security.users.get("admin")?.verifiers).toEqual({ "SCRAM-SHA-256": VERIFIER });
     expect(state.brokerConfigs.get("")).toEqual({ "log.retention.ms": "5" });

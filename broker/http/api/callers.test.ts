@@ -137,6 +137,18 @@ describe("where every listener asks who its clients are", () => {
     expect(await statusOf("alice", "/topics")).toBe(200);
   });
 
+  test("a tenant whose limit rejects an automatic creation gets the reason", async () => {
+    const owner = { namespace: "team", name: "a", uid: "a", deletionPolicy: "Delete" } as const;
+    auditLogin({ users: security.users.map((user) => ({ ...user, owner })) });
+    allow("ALL", "TOPIC", "new");
+    const rejected = { name: "new", errorCode: 44, errorMessage: "too many", violatedLimit: "PartitionLimitExceeded" };
+    broker.admin = async () => ({ kind: "createTopics", topics: [rejected] }) as never;
+    const headers = { "content-type": "application/vnd.kafka.json.v2+json" };
+    const response = await ask("alice", "/topics/new", { method: "POST", headers, body: '{"records":[{"value":1}]}' });
+    expect(await response.json()).toEqual({ error_code: 422, message: "POLICY_VIOLATION: too many" });
+    expect(broker.asked).toMatchObject([{ requester: { namespace: "team" } }]);
+  });
+
   test("users may come with a token instead", async () => {
     allow("DESCRIBE", "TOPIC", "orders", "billing");
     const iat = broker.clock.now() / 1000;

@@ -11,7 +11,8 @@ type Tenancy = NonNullable<ClusterSpec["allowedNamespaces"]>;
 /** deletion-delay.test.ts covers Clusters with a delay. */
 async function started(tenancy: Tenancy = {}, row: TopicRow | null = null): Promise<World> {
   const world = new World();
-  await world.start({ topicDeletionDelay: "0s", allowedNamespaces: { from: "All", ...tenancy } });
+  const limits = [...(tenancy.limits ?? []), { topicPrefixes: ["*"] }];
+  await world.start({ topicDeletionDelay: "0s", allowedNamespaces: { from: "All", ...tenancy, limits } });
   if (row !== null) world.control.set({ topics: [row], partitions: [partitionWith()] });
   return world;
 }

@@ -4,17 +4,19 @@ import { securityRowsOf } from "#contract/security.ts";
 import type { ClusterSpec } from "../../resources/cluster.ts";
 import type { UserSpec } from "../../resources/user.ts";
 import { aclText } from "../../resources/user-acls.ts";
+import { brokerWith } from "../testing/fake-controls.ts";
 import { topicObject, userObject, World } from "../testing/world.ts";
 
 const clusterRef = { name: "shop", namespace: "apps" };
 type Allowed = NonNullable<ClusterSpec["allowedNamespaces"]>;
+const ANY_NAME = { topicPrefixes: ["*"] };
 
 async function withCluster(allowed: Partial<Allowed> = {}): Promise<World> {
   const world = new World();
   await world.start({
     listeners: [{ port: 9092, authentication: {} }],
     authorization: { superUsers: ["User:team.lead"] },
-    allowedNamespaces: { from: "All", ...allowed },
+    allowedNamespaces: { from: "All", limits: [ANY_NAME], ...allowed },
   });
   return world;
 }
@@ -40,8 +42,9 @@ const toolAcl = (principal: string): AclRow => ({
   permission: "ALLOW",
 });
 
-test("under a partition limit a tenant's User cannot add partitions to its own topic", async () => {
-  const world = await withCluster({ limits: [{ maxPartitions: 5 }] });
+test("with a broker of 0.7.0, a tenant's User gets no ACL that would evade its partition limit", async () => {
+  const world = await withCluster({ limits: [{ ...ANY_NAME, maxPartitions: 5 }] });
+  world.control.set({ brokers: [0, 1, 2].map((id) => brokerWith(id, { abilities: [] })) });
   world.kubernetes.put(topicObject({ clusterRef }, { namespace: "team" }));
   await apply(world, "app", { access: [{ topics: ["orders"], allow: ["Read", "Alter", "Create", "All"] }] });
   expect(aclsOf(world)).toEqual(["Allow READ on topic orders"]);

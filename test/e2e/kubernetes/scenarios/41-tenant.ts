@@ -93,7 +93,7 @@ async function takesNoTopic(kube: Kube): Promise<void> {
   await kube.kubectl(["--namespace", CLUSTER.namespace, "delete", `topic.${GROUP}/released`]);
   const spec = { partitions: 3, config: { "retention.ms": "1" } };
   for (const object of ["payments", "released"]) await applied(kube, { object, spec }, "AdoptionNotAllowed");
-  await applied(kube, { object: "scratch" }, "Serving");
+  await applied(kube, { object: "scratch", spec: { topicName: "team.scratch" } }, "Serving");
   await asTenant(kube, ["delete", `topics.${GROUP}`, "payments", "released", "scratch"]);
   let listed = "";
   const isOwnDeleted = async (): Promise<boolean> =>
