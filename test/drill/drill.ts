@@ -60,7 +60,7 @@ export class Drill {
   #start({ cluster = {}, topics = {} }: Setup): void {
     const site = this.#site;
     site.startOperator();
-    site.kubernetes.put(clusterObject(cluster));
+    site.kubernetes.put(clusterObject({ security: "Open", ...cluster }));
     for (const [name, spec] of Object.entries({ orders: { partitions: 4 }, ...topics })) {
       site.kubernetes.put(topicObject(spec, { name }));
     }
