@@ -23,8 +23,13 @@ function put(world: World, key: string, spec: Partial<TopicSpec> = {}): void {
 async function pruned({ agoMs = 5000, spec = {} as Partial<TopicSpec> } = {}): Promise<World> {
   const world = new World();
   const adoption = [{ namespaces: ["granted"], topics: ["orders"] }];
-  await world.start({ topicDeletionDelay: "1m", allowedNamespaces: { from: "All", adoption } });
+  await world.start({
+    topicDeletionDelay: "1m",
+    allowedNamespaces: { from: "All", limits: [{ topicPrefixes: ["*"] }] },
+  });
   put(world, "team/orders", spec);
+  await world.pass();
+  world.edit({ allowedNamespaces: { from: "All", adoption, limits: [] } });
   await world.pass();
   world.kubernetes.remove({ kind: "Topic", namespace: "team", name: "orders" });
   if (agoMs > 0) await world.pass(agoMs);
@@ -124,12 +129,12 @@ test("a tenant that may not adopt the topic neither gets it nor keeps it", async
 test("the topic counts towards its tenant's limit until a client deletes it", async () => {
   const world = await pruned();
   world.edit({ allowedNamespaces: { from: "All", limits: [{ maxPartitions: 1 }] } });
-  put(world, "team/next", { topicName: "next" });
+  put(world, "team/next", { topicName: "team.next" });
   await world.pass();
   expect(rows(world)).toMatchObject([{ name: "orders" }]);
   await world.control.admin({ kind: "deleteTopics", topics: [{ name: null, topicId: rows(world)[0]!.topicId }] });
   await world.pass(12_000);
-  expect([rows(world), pendingIn(world)]).toMatchObject([[{ name: "next" }], undefined]);
+  expect([rows(world), pendingIn(world)]).toMatchObject([[{ name: "team.next" }], undefined]);
 });
 
 const changes: Readonly<Record<string, (world: World) => unknown>> = {

@@ -153,7 +153,10 @@ describe("a Topic whose Cluster does not exist", () => {
 });
 
 describe("a Topic of another namespace", () => {
-  const foreign = topicObject({ clusterRef: { name: "shop", namespace: "apps" } }, { namespace: "team", name: "t" });
+  const foreign = topicObject(
+    { clusterRef: { name: "shop", namespace: "apps" }, topicName: "team.t" },
+    { namespace: "team", name: "t" },
+  );
   const reason = (world: World) => {
     const status = world.kubernetes.see("Topic", "t", "team")?.["status"] as {
       conditions: { type: string; reason: string }[];
@@ -245,7 +248,12 @@ describe("a change to a Topic", () => {
     world.control.set({ partitions: [partitionWith({ replicas: [0, 1].map(brokerId), isr: [0, 1].map(brokerId) })] });
     edit(world, { replicationFactor: 3 });
     await world.pass();
-    const request = { kind: "setReplicationFactor", topic: "orders", replicationFactor: 3 };
+    const request = {
+      kind: "setReplicationFactor",
+      topic: "orders",
+      replicationFactor: 3,
+      requester: { namespace: "apps" },
+    };
     expect(world.control.requests).toContainEqual(request);
     const moving = partitionWith({ adding: [brokerId(2)], isr: [0, 1].map(brokerId) });
     world.control.set({ partitions: [moving] });

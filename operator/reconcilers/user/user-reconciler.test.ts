@@ -373,7 +373,7 @@ test("a paused Cluster's users are not changed, and say so", async () => {
 
 test("a User of another namespace gets topics that its namespace has made, none that it adopted", async () => {
   const world = new World();
-  await world.start({ ...CLOSED, allowedNamespaces: { from: "All" } });
+  await world.start({ ...CLOSED, allowedNamespaces: { from: "All", limits: [{ topicPrefixes: ["*"] }] } });
   const clusterRef = { name: "shop", namespace: "apps" };
   world.control.set({ topics: [{ topicId: "a".repeat(32) as never, name: "old", config: {}, partitionCount: 1 }] });
   for (const name of ["old", "new"]) world.kubernetes.put(topicObject({ clusterRef }, { namespace: "team", name }));

@@ -7,6 +7,7 @@ export const name = "applications in another namespace, by password, token and c
 
 const CLUSTER = { namespace: "shop", name: "shop" };
 const NAMESPACE = "shop-billing";
+const TOPIC = `${NAMESPACE}.invoices`;
 const AUDIENCE = `${CLUSTER.name}.${CLUSTER.namespace}.tidemark.internal`;
 const CONFIG = "/etc/kafka/client.properties";
 const PAUSE = "setInterval(() => {}, 1e6)";
@@ -46,8 +47,8 @@ async function makeAll(kube: Kube): Promise<void> {
   for (const namespace of [CLUSTER.namespace, NAMESPACE]) await kube.makeNamespace(namespace);
   const users = ["billing", "worker", "auditor"].map((user) => ({ namespace: NAMESPACE, name: user }));
   const [billing, worker, auditor] = users;
-  const both = { topics: ["invoices"], groups: [`${NAMESPACE}.*`], roles: ["Producer", "Consumer"] };
-  const reading = { topics: ["invoices"], roles: ["Consumer"] };
+  const both = { topics: [TOPIC], groups: [`${NAMESPACE}.*`], roles: ["Producer", "Consumer"] };
+  const reading = { topics: [TOPIC], roles: ["Consumer"] };
   await kube.apply(
     customResource("Cluster", CLUSTER, {
       replicas: 1,
@@ -61,7 +62,7 @@ async function makeAll(kube: Kube): Promise<void> {
       allowedNamespaces: { from: "Names", names: [NAMESPACE], access: [{ groups: ["{namespace}.*"] }] },
     }),
     customResource("Topic", { ...CLUSTER, name: "salaries" }, { clusterRef: { name: CLUSTER.name } }),
-    customResource("Topic", { namespace: NAMESPACE, name: "invoices" }, { clusterRef: CLUSTER }),
+    customResource("Topic", { namespace: NAMESPACE, name: TOPIC }, { clusterRef: CLUSTER }),
     customResource("User", billing!, { clusterRef: CLUSTER, access: [both] }),
     customResource("User", worker!, {
       clusterRef: CLUSTER,
@@ -96,12 +97,12 @@ export async function run({ kube }: Context): Promise<string> {
   await makeAll(kube);
   const tidemarkIn = (pod: string, ...command: string[]): Promise<string> =>
     kube.kubectl(["--namespace", NAMESPACE, "exec", pod, "--", "tidemark", ...command, "--command-config", CONFIG]);
-  await tidemarkIn("billing", "produce", "invoices", "/etc/kafka/username");
-  const asMember = ["consume", "invoices", "--group", `${NAMESPACE}.app`, "--until-end"];
+  await tidemarkIn("billing", "produce", TOPIC, "/etc/kafka/username");
+  const asMember = ["consume", TOPIC, "--group", `${NAMESPACE}.app`, "--until-end"];
   for (const [pod, ...command] of [
     ["billing", ...asMember],
-    ["worker", "consume", "invoices"],
-    ["auditor", "consume", "invoices"],
+    ["worker", "consume", TOPIC],
+    ["auditor", "consume", TOPIC],
   ] as const) {
     const read = await tidemarkIn(pod, ...command);
     if (read.trim() !== `${NAMESPACE}.billing`) throw new Error(`${pod} read ${JSON.stringify(read)}`);
@@ -109,9 +110,9 @@ export async function run({ kube }: Context): Promise<string> {
   const refused = [
     ["billing", "consume", "salaries"],
     ["billing", "produce", "salaries", "/etc/kafka/username"],
-    ["billing", "consume", "invoices", "--group", "others", "--until-end"],
-    ["worker", "produce", "invoices", "/etc/kafka/username"],
-    ["auditor", "produce", "invoices", "/etc/kafka/username"],
+    ["billing", "consume", TOPIC, "--group", "others", "--until-end"],
+    ["worker", "produce", TOPIC, "/etc/kafka/username"],
+    ["auditor", "produce", TOPIC, "/etc/kafka/username"],
   ] as const;
   for (const [pod, ...command] of refused) {
     const answer = await answerOf(tidemarkIn(pod, ...command));

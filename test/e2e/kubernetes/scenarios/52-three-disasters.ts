@@ -12,7 +12,7 @@ export const name = "one unchanged directory of manifests restores every record 
 export { installSeaweedFs as download } from "../../../harness/object-store/seaweedfs.ts";
 
 const CLUSTER: Place = { namespace: "disasters", name: "shop" };
-const TOPIC: Place = { namespace: "disasters-team", name: "orders" };
+const TOPIC: Place = { namespace: "disasters-team", name: "disasters-team.orders" };
 const WAIT = { limitMs: 180_000, stepMs: 500 };
 const IN_NAMESPACE = ["--namespace", CLUSTER.namespace];
 const OF_CLUSTER = `--selector=tidemark.dev/cluster=${CLUSTER.name}`;
