@@ -62,6 +62,17 @@ test("an unconditional ACL still opens a foreign topic, and a Deny still closes 
   expect([allowedOn("team.a"), allowedOn("team.b")]).toEqual([["READ", "DESCRIBE"], []]);
 });
 
+test("the ACL on a Topic's own topic does not pass to the next topic of that name", () => {
+  const acls = [aclOn("orders", { condition: { namespace: "team", isOwnTopic: true } })];
+  broker.apply({ security: { decoyKey: "d", users: [], acls } });
+  putTopic(1, { name: "orders", madeIn: "team" });
+  expect(client.rights.allowsUnconditionally("READ", "TOPIC", "orders")).toBe(true);
+  broker.apply({ deletions: [{ topicId: idOf(1), name: "orders", waitingFor: [] }] });
+  expect(allowedOn("orders")).toEqual([]);
+  putTopic(2, { name: "orders" });
+  expect(allowedOn("orders")).toEqual([]);
+});
+
 test("a share opens only its operations, and only while the topic's row has it", () => {
   expect(allowedOn("other.out")).toEqual([]);
   const topic = { name: "other.out", madeIn: "other", owner: ownerIn("other") };

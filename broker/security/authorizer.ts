@@ -9,7 +9,7 @@ import {
   type ResourceType,
   resourceTypes,
 } from "#contract/acls.ts";
-import { isOpenTo } from "#contract/conditional-acls.ts";
+import { isInUserRow, isOpenTo } from "#contract/conditional-acls.ts";
 import { addressBytes, hostRange, isWithin } from "#contract/host-range.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { VerdictBudget } from "./verdict-budget.ts";
@@ -67,8 +67,8 @@ export interface Verdict {
 export class Rights {
   readonly isSuperUser: boolean;
   readonly #patterns = new Map<ResourceType, Patterns>();
-  /** By operation and type, then by name. An ACL in place of a verdict is conditional, and is evaluated each time. */
-  readonly #verdicts = new Map<number, Map<string, boolean | AclRow>>();
+  /** By operation and type, then by name. Conditional ACLs in place of a verdict are evaluated each time. */
+  readonly #verdicts = new Map<number, Map<string, boolean | readonly AclRow[]>>();
   readonly #budget: VerdictBudget;
   readonly #topicByName: TopicLookup;
 
@@ -88,23 +88,24 @@ export class Rights {
 
   allows(operation: Operation, type: ResourceType, name: string): boolean {
     const known = this.#cached(operation, type, name);
-    return typeof known === "boolean" ? known : this.#applies(known, operation, name);
+    return typeof known === "boolean" ? known : this.#firstApplying(known, operation, name) !== null;
   }
 
-  /** The same without conditional ACLs. */
+  /** The same without the ACLs on a tenant's prefixes and on shared topics. */
   allowsUnconditionally(operation: Operation, type: ResourceType, name: string): boolean {
-    return this.#cached(operation, type, name) === true;
+    const known = this.#cached(operation, type, name);
+    if (typeof known === "boolean") return known;
+    return known.some((acl) => !isInUserRow(acl) && this.#applies(acl, operation, name));
   }
 
   /** The same as `allows` with its reason, and without the cache. */
   verdict(operation: Operation, type: ResourceType, name: string): Verdict {
     if (this.isSuperUser) return { isAllowed: true, rule: null };
-    const rule = this.#decidingRule(operation, type, name);
-    if (rule === null || !this.#applies(rule, operation, name)) return { isAllowed: false, rule: null };
-    return { isAllowed: rule.permission === "ALLOW", rule };
+    const rule = this.#firstApplying(this.#decidingRules(operation, type, name), operation, name);
+    return { isAllowed: rule?.permission === "ALLOW", rule };
   }
 
-  #cached(operation: Operation, type: ResourceType, name: string): boolean | AclRow {
+  #cached(operation: Operation, type: ResourceType, name: string): boolean | readonly AclRow[] {
     if (this.isSuperUser) return true;
     const key = operations[operation] * 16 + resourceTypes[type];
     const known = this.#verdicts.get(key)?.get(name);
@@ -112,25 +113,29 @@ export class Rights {
     this.#budget.charge(this.#verdicts, name);
     let byName = this.#verdicts.get(key);
     if (byName === undefined) this.#verdicts.set(key, (byName = new Map()));
-    const rule = this.#decidingRule(operation, type, name);
-    const found = rule?.condition === undefined ? rule?.permission === "ALLOW" : rule;
+    const rules = this.#decidingRules(operation, type, name);
+    const found = rules[0]?.condition === undefined ? rules[0]?.permission === "ALLOW" : rules;
     byName.set(name, found);
     return found;
   }
 
-  /** A Deny ACL, or else the Allow ACL with the weakest condition. */
-  #decidingRule(operation: Operation, type: ResourceType, name: string): AclRow | null {
+  /** One Deny ACL, or else one unconditional Allow ACL, or else every conditional one. */
+  #decidingRules(operation: Operation, type: ResourceType, name: string): AclRow[] {
     const allowing: readonly Operation[] = impliedBy[operation] ?? [operation];
-    let allowed: AclRow | null = null;
+    const allowed: AclRow[] = [];
     for (const row of this.#patterns.get(type)?.of(name) ?? []) {
       const isAll = row.operation === "ALL";
       if (row.permission === "DENY") {
-        if (isAll || row.operation === operation) return row;
-      } else if (isAll || allowing.includes(row.operation)) {
-        if (allowed === null || strictnessOf(row) < strictnessOf(allowed)) allowed = row;
-      }
+        if (isAll || row.operation === operation) return [row];
+      } else if (isAll || allowing.includes(row.operation)) allowed.push(row);
     }
-    return allowed;
+    const unconditional = allowed.find(({ condition }) => condition === undefined);
+    return unconditional === undefined ? allowed : [unconditional];
+  }
+
+  #firstApplying(rules: readonly AclRow[], operation: Operation, name: string): AclRow | null {
+    for (const rule of rules) if (this.#applies(rule, operation, name)) return rule;
+    return null;
   }
 
   #applies({ condition }: AclRow, operation: Operation, name: string): boolean {
@@ -157,11 +162,6 @@ export class Rights {
           (allow.patternType === "LITERAL" && deny.resourceName === allow.resourceName);
     return rows.some((allow) => allow.permission === "ALLOW" && !denied.some((deny) => covers(deny, allow)));
   }
-}
-
-function strictnessOf({ condition }: AclRow): number {
-  if (condition === undefined) return 0;
-  return condition.prefix !== undefined ? 1 : 2;
 }
 
 interface Rules {

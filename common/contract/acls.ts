@@ -75,7 +75,7 @@ export interface AclRow {
   readonly leftBy?: string;
   /** The mirror copied it, and removes it when the source does. */
   readonly isMirrored?: boolean;
-  /** Only in `UserRow.conditionalAcls`. */
+  /** Of a tenant's ACL on topics. See conditional-acls.ts. */
   readonly condition?: AclCondition;
 }
 
@@ -84,6 +84,8 @@ export interface AclCondition {
   readonly namespace: string;
   /** The namespace owns this prefix, which covers the ACL. The ACL then also applies to unused names. */
   readonly prefix?: string;
+  /** A Topic of the namespace manages the one topic that the ACL names. */
+  readonly isOwnTopic?: boolean;
 }
 
 /** Unique for each rule. Names and principals may hold anything, so the text is JSON. */

@@ -8,6 +8,12 @@ import type { Security } from "./security.ts";
  * cannot evaluate the condition grants nothing (docs/adr/0094).
  */
 
+/** The ACL on a Topic's own topic is stored with the unconditional ones, because 0.7.0 grants it too. */
+export const isInUserRow = ({ condition }: AclRow): boolean => condition !== undefined && condition.isOwnTopic !== true;
+
+/** Of one user, whose row has to fit into a MetadataShard. */
+export const USER_ROW_ACLS_MAX = 200;
+
 /** The namespaces with which a Topic shares its topic. */
 export interface TopicShares {
   readonly read?: readonly string[];

@@ -1,4 +1,5 @@
 import { type AclRow, aclKey } from "./acls.ts";
+import { isInUserRow } from "./conditional-acls.ts";
 import { type AclChange, withExclusions } from "./default-ids.ts";
 import type { QuotaRow, QuotaValues } from "./quotas.ts";
 import { isSameOwner, type ResourceOwner } from "./resource-owner.ts";
@@ -52,7 +53,7 @@ export function changeOfUser(held: CurrentUser, wanted: ManagedUser, nowMs: numb
     }),
   );
   const hasQuotas = wanted.quotas !== undefined && wanted.tenant === undefined;
-  const conditionalAcls = wanted.acls.filter(({ condition }) => condition !== undefined);
+  const conditionalAcls = wanted.acls.filter(isInUserRow);
   const row: UserRow = {
     name,
     verifiers,
@@ -73,14 +74,15 @@ export function changeOfUser(held: CurrentUser, wanted: ManagedUser, nowMs: numb
 function changedAcls(held: CurrentUser, wanted: ManagedUser): AclChange {
   const own = held.acls.filter(({ principal }) => principal === managedPrincipalOf(wanted.name));
   const stored = new Map(own.map((acl) => [aclKey(acl), acl]));
-  const unconditional = wanted.acls.filter(({ condition }) => condition === undefined);
-  const wantedKeys = new Set(unconditional.map(aclKey));
+  const separate = wanted.acls.filter((acl) => !isInUserRow(acl));
+  const wantedKeys = new Set(separate.map(aclKey));
   const isMissing = (acl: AclRow): boolean => {
     const before = stored.get(aclKey(acl));
-    return before === undefined || (before.isManaged === true && before.origin !== acl.origin);
+    const isSameKind = before?.origin === acl.origin && before?.condition?.namespace === acl.condition?.namespace;
+    return before === undefined || (before.isManaged === true && !isSameKind);
   };
   return {
-    acls: unconditional.filter(isMissing).map((acl) => ({ ...acl, isManaged: true })),
+    acls: separate.filter(isMissing).map((acl) => ({ ...acl, isManaged: true })),
     removedAcls: own.filter(
       (acl) => acl.isManaged === true && acl.origin !== "exclusion" && !wantedKeys.has(aclKey(acl)),
     ),

@@ -253,7 +253,7 @@ export const aclRow = object({
   origin: optional(text),
   leftBy: optional(text),
   isMirrored: optional(flag),
-  condition: optional(object({ namespace: text, prefix: optional(text) })),
+  condition: optional(object({ namespace: text, prefix: optional(text), isOwnTopic: optional(flag) })),
 });
 const securityRows = object({
   decoyKey: text,

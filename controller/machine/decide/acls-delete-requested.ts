@@ -1,5 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type AclRow, filterMatches } from "#contract/acls.ts";
+import { isInUserRow } from "#contract/conditional-acls.ts";
 import type { UserRow } from "#contract/users.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
@@ -30,7 +31,7 @@ export function decideAclsDeleteRequested(
   const answer = { kind: "admin", response: { kind: "deleteAcls", filters } } as const;
   if (removed.size === 0) return decided([], answer);
   const users = [...security.users.values().flatMap((user) => withoutAcls(user, removed))];
-  const removedAcls = [...removed].filter(({ condition }) => condition === undefined);
+  const removedAcls = [...removed].filter((acl) => !isInUserRow(acl));
   const rows = { decoyKey: security.decoyKey, users, acls: [], removedAcls };
   return decided([{ kind: "security", rows }], answer);
 }

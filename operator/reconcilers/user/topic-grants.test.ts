@@ -58,6 +58,12 @@ describe("a tenant's User", () => {
     expect(aclsOf(world, "team")).toEqual(["Allow CREATE on topic team.*, conditional"]);
   });
 
+  test("gets no more ACLs inside its prefixes than its row can hold", async () => {
+    const world = await started();
+    await request(world, "team", { topics: Array.from({ length: 201 }, (_, at) => `team.${at}`), allow: ["Read"] });
+    expect(aclsOf(world, "team")).toHaveLength(200);
+  });
+
   test("is told that a foreign topic under its prefix is not allowed", async () => {
     const world = await started();
     world.control.set({ topics: [topicWith({ name: "team.a" })], partitions: [partitionWith()] });
@@ -96,7 +102,9 @@ describe("a tenant's User", () => {
     await world.pass(5000);
     for (const name of ["orders", "payments"]) await putTopic(world, name);
     expect(["orders", "payments"].map((name) => readyOf(world, name)?.reason)).toEqual(["Serving", "NameNotAllowed"]);
-    expect(aclsOf(world, "team")).toEqual(["Allow READ on topic orders"]);
+    expect([...world.control.security().acls.values()]).toMatchObject([
+      { resourceName: "orders", condition: { namespace: "team", isOwnTopic: true } },
+    ]);
   });
 });
 

@@ -13,12 +13,6 @@ export interface TenantTopics extends PrefixClaim, TenantStanding {
   readonly topics: ReadonlyMap<string, TopicRow>;
 }
 
-/** Whether a Topic of the namespace manages a topic that the namespace created, within its prefixes. */
-function isOwnTopic({ cluster, namespace }: TenantTopics, { name: topic, owner, madeIn }: TopicRow): boolean {
-  const isCreator = owner?.namespace === namespace && madeIn === namespace;
-  return isCreator && isWithinPrefixes(tenancyOf(cluster), { namespace, topic });
-}
-
 /** Through a broker of 0.7.0, which does not tell the controller who asks. */
 function canEvadeLimits(
   operation: Operation,
@@ -31,27 +25,23 @@ function canEvadeLimits(
   );
 }
 
-const topicOf = ({ topics }: TenantTopics, { patternType, resourceName }: AclRow): TopicRow | undefined =>
-  patternType === "LITERAL" ? topics.get(resourceName) : undefined;
-
-/** Whether the ACL needs no condition, so that brokers of every version apply it. */
-export function isOfOwnTopic(tenant: TenantTopics, acl: AclRow): boolean {
-  const topic = acl.resourceType === "TOPIC" ? topicOf(tenant, acl) : undefined;
-  if (topic === undefined || !isOwnTopic(tenant, topic)) return false;
-  return !canEvadeLimits(acl.operation, limitsIn(tenancyOf(tenant.cluster), tenant.namespace));
-}
-
 /** Returns a function that gives the condition under which the tenant may have an ACL, or null if it may not. */
 export function conditionsOf(tenant: TenantTopics): (acl: AclRow) => AclCondition | null {
-  const { namespace } = tenant;
-  let owned: readonly string[] | undefined;
-  return (acl) => {
-    if (acl.resourceType !== "TOPIC" || !tenant.areLimitsEnforced) return null;
-    const [topic, access] = [topicOf(tenant, acl), { namespace, operation: acl.operation }];
-    if (topic !== undefined && !isOpenTo(topic, access)) return null;
-    owned ??= ownedPrefixesOf(tenant);
-    const prefix = owned.find((one) => acl.resourceName.startsWith(one));
+  const { namespace, topics } = tenant;
+  const tenancy = tenancyOf(tenant.cluster);
+  const limits = limitsIn(tenancy, namespace);
+  const isOwnTopic = ({ name: topic, owner, madeIn }: TopicRow): boolean =>
+    owner?.namespace === namespace && madeIn === namespace && isWithinPrefixes(tenancy, { namespace, topic });
+  let ownedPrefixes: readonly string[] | undefined;
+  return ({ resourceType, resourceName, patternType, operation }) => {
+    if (resourceType !== "TOPIC") return null;
+    const topic = patternType === "LITERAL" ? topics.get(resourceName) : undefined;
+    const isOwn = topic !== undefined && isOwnTopic(topic);
+    if (isOwn && !canEvadeLimits(operation, limits)) return { namespace, isOwnTopic: true };
+    if (!tenant.areLimitsEnforced || (topic !== undefined && !isOpenTo(topic, { namespace, operation }))) return null;
+    ownedPrefixes ??= ownedPrefixesOf(tenant);
+    const prefix = ownedPrefixes.find((one) => resourceName.startsWith(one));
     if (prefix !== undefined) return { namespace, prefix };
-    return topic !== undefined && (isOwnTopic(tenant, topic) || isShared(topic, access)) ? { namespace } : null;
+    return isOwn || (topic !== undefined && isShared(topic, { namespace, operation })) ? { namespace } : null;
   };
 }

@@ -1,11 +1,12 @@
 import { type AclRow, aclKey, EVERY_HOST, impliedBy, type Operation, type ResourceType } from "#contract/acls.ts";
+import { isInUserRow, USER_ROW_ACLS_MAX } from "#contract/conditional-acls.ts";
 import { isIdAcl, patternCovers } from "#contract/default-ids.ts";
 import { PLACEHOLDER } from "#contract/tenancy.ts";
 import type { NamespaceGrant } from "../../resources/permissions.ts";
 import { kafkaEnumName, patternOf } from "../../resources/user-acls.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
 import { isAllowed } from "../cluster-reference.ts";
-import { conditionsOf, isOfOwnTopic, type TenantTopics } from "./topic-grants.ts";
+import { conditionsOf, type TenantTopics } from "./topic-grants.ts";
 
 export interface RequestedPermissions extends TenantTopics {
   readonly acls: readonly AclRow[];
@@ -36,14 +37,13 @@ export function grantedPermissions(asked: RequestedPermissions): GrantedPermissi
   const ofOthers = namesOfLongerNamespaces(asked);
   const [granted, excluded] = [new Map<string, AclRow>(), new Map<string, AclRow>()];
   const tryGrant = (acl: AclRow, entries: readonly NamespaceGrant[]): boolean => {
-    const isOwn = isOfOwnTopic(asked, acl);
     const covering = entries
       .filter((grant) => isOperationIn(grant, acl))
       .flatMap((grant) => namesOf(grant, acl.resourceType))
       .filter((name) => patternCovers(expand(name, namespace), acl));
-    const isCertain = isOwn || covering.some((name) => !AMBIGUOUS.test(name));
+    const isCertain = covering.some((name) => !AMBIGUOUS.test(name));
     const foreign = isCertain ? [] : ofOthers.filter(({ resourceType }) => resourceType === acl.resourceType);
-    if ((!isOwn && covering.length === 0) || foreign.some((other) => patternCovers(other, acl))) return false;
+    if (covering.length === 0 || foreign.some((other) => patternCovers(other, acl))) return false;
     granted.set(aclKey(acl), withOrigin(acl));
     for (const other of foreign.filter((one) => patternCovers(acl, one))) {
       const deny: AclRow = {
@@ -64,10 +64,14 @@ export function grantedPermissions(asked: RequestedPermissions): GrantedPermissi
     if (acl.permission === "DENY") granted.set(aclKey(acl), acl);
     else if (!tryGrant(acl, grants)) ungranted.push(acl);
   }
+  let room = USER_ROW_ACLS_MAX;
   for (const acl of ungranted) {
     const condition = conditionOf(acl);
-    if (condition === null) refused.push(acl);
-    else granted.set(aclKey(acl), { ...acl, condition });
+    const conditional = condition === null ? null : { ...acl, condition };
+    // An exclusion would deny the ACL, so the User must not be Ready.
+    const isExcluded = excluded.values().some((deny) => deny.resourceType === "TOPIC" && patternCovers(deny, acl));
+    if (conditional === null || isExcluded || (isInUserRow(conditional) && room-- <= 0)) refused.push(acl);
+    else granted.set(aclKey(acl), conditional);
   }
   // The clients of a User that requests All can still produce and consume.
   for (const acl of ungranted.filter(

@@ -161,8 +161,8 @@ export function keptAcls(observed: UserObserved): AclRow[] {
   const acls = current.acls.filter(
     (acl) => acl.principal === principal && acl.isManaged === true && acl.origin !== "exclusion",
   );
-  const conditional = (current.row?.conditionalAcls ?? []).map(({ condition: _, ...acl }) => acl);
-  const { granted, excluded } = permissionsOf(observed, [...acls, ...conditional]);
+  const stored = [...acls, ...(current.row?.conditionalAcls ?? [])].map(({ condition: _, ...acl }) => acl);
+  const { granted, excluded } = permissionsOf(observed, stored);
   return [...granted, ...excluded];
 }
 
