@@ -29,7 +29,7 @@ import { overviewOf, tallyOf, topicHealthOf } from "./overview.ts";
 import { pendingDeletionsOf } from "./pending-deletions.ts";
 import { replicaBytesOf } from "./replica-bytes.ts";
 
-type InspectorOptions = Pick<ClusterControlOptions, "countsByNode" | "moves">;
+type InspectorOptions = Pick<ClusterControlOptions, "countsByNode" | "moves" | "generation">;
 
 /** Answers the reconcilers' questions about one cluster. It runs in the controller's thread, and only when asked. */
 export class Inspector implements ClusterQuestions {
@@ -142,6 +142,10 @@ export class Inspector implements ClusterQuestions {
 
   mirror(selection: MirrorSelection | null): MirrorOverview {
     return mirrorOverviewOf(this.#view(), selection);
+  }
+
+  limitsGeneration(): number | undefined {
+    return this.#options().generation;
   }
 
   tenantStanding(namespace: string): TenantStanding {

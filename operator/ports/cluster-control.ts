@@ -27,6 +27,8 @@ export interface ClusterControlOptions {
   readonly backup?: BackupOptions;
   readonly moves?: MoveOptions;
   readonly tenancy?: Tenancy;
+  /** Of the Cluster that `tenancy` comes from. */
+  readonly generation?: number | undefined;
   /** False: the overview has no `stopLimits` or `misplaced`, which only `spec.brokersPerNode` needs. */
   readonly countsByNode?: boolean;
   /** The cluster's internal token: the current one first, then those still accepted. Never empty. */

@@ -241,6 +241,8 @@ export interface ClusterQuestions {
   /** Names of the topics that a Topic resource manages. */
   ownedTopics(): readonly string[];
   mirror(selection: MirrorSelection | null): MirrorOverview;
+  /** The Cluster's generation whose limits the controller enforces. Tenants wait until it is the current one. */
+  limitsGeneration(): number | undefined;
   tenantStanding(namespace: string): TenantStanding;
   user(name: string): CurrentUser;
   /** The ACLs of group principals that no User resource manages. */

@@ -5,6 +5,7 @@ import type { BrokerConfigLayers } from "#contract/config-values.ts";
 import { withKeptConfig, withoutKeptKeys } from "#contract/kept-config.ts";
 import { isSameOwner, isSameResource } from "#contract/resource-owner.ts";
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
+import { countingNamespaceOf } from "#contract/tenancy.ts";
 import { applyAll, draftOf } from "../apply.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
@@ -38,7 +39,9 @@ export function decideTopicsOwnRequested(
       };
     }
     const row = withOwnership(topic, asked, defaults);
-    const violation = limitProblem(draft, { namespace: asked.owner?.namespace, topic: row });
+    const isAdopted = countingNamespaceOf(row) !== countingNamespaceOf(topic);
+    const adopted = { ...row, config: topic.config };
+    const violation = isAdopted ? limitProblem(draft, { namespace: asked.owner?.namespace, topic: adopted }) : null;
     if (violation !== null) return { topicId, ...violation };
     if (row !== topic) {
       const change: Change = { kind: "topic", row };

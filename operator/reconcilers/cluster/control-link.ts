@@ -201,6 +201,7 @@ export class ControlLink {
         regularBrokers: cluster.spec.replicas,
       },
       tenancy: tenancyOf(withRecordedLimits(cluster, securityRecordIn(this.#tokenSecret))),
+      generation: cluster.metadata.generation,
       countsByNode: cluster.spec.brokersPerNode !== undefined,
       tokens: at.tokens,
       isTlsOnly: this.#podsOf(cluster)?.every((pod) => pod.lacksCertificate !== true) === true,

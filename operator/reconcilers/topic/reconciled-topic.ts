@@ -11,6 +11,7 @@ import type { ReconcilerPorts } from "../ports.ts";
 import { awaitsRecord, clusterWithLimits } from "../recorded-security.ts";
 import { hasStatusChanged, StatusWriter } from "../status-writer.ts";
 import { isTakingOver } from "../taking-over.ts";
+import { awaitsLimits, LIMITS_MS } from "../tenant-limits.ts";
 import { timestamp } from "../../resources/timestamp.ts";
 import { RETRY, type Reconciled } from "../work-queue.ts";
 import { topicStatus } from "./topic-conditions.ts";
@@ -48,6 +49,8 @@ export class ReconciledTopic {
     const { caches } = this.#links;
     if (awaitsRecord(caches, topic)) return { requeueAfterMs: WAITING_MS, hasFailed: false };
     const cluster = clusterWithLimits(caches, clusterNameOf(topic));
+    const control = this.#ports.controls.get(clusterNameOf(topic));
+    if (await awaitsLimits(topic, { cluster, control })) return { requeueAfterMs: LIMITS_MS, hasFailed: false };
     const observed = await this.#change(topic, cluster);
     if (observed === null) return RETRY;
     const plan = planTopic(observed);

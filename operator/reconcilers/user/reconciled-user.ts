@@ -21,6 +21,7 @@ import type { ReconcilerPorts } from "../ports.ts";
 import { awaitsRecord, clusterWithLimits, isSecurityRemoved } from "../recorded-security.ts";
 import { hasStatusChanged, StatusWriter } from "../status-writer.ts";
 import { isTakingOver } from "../taking-over.ts";
+import { awaitsLimits, LIMITS_MS } from "../tenant-limits.ts";
 import { timestamp } from "../../resources/timestamp.ts";
 import { RETRY, type Reconciled } from "../work-queue.ts";
 import { type UserOutcome, userStatus } from "./user-conditions.ts";
@@ -105,6 +106,10 @@ export class ReconciledUser {
       return { requeueAfterMs: WAITING_MS, hasFailed: false };
     }
     const plan = planUser(observed);
+    const control = this.#ports.controls.get(clusterNameOf(read));
+    if (plan.acls.length > 0 && (await awaitsLimits(read, { cluster: observed.cluster, control }))) {
+      return { requeueAfterMs: LIMITS_MS, hasFailed: false };
+    }
     const outcome =
       plan.blocker === null ? await this.#apply(observed, plan) : await this.#whileBlocked(observed, plan);
     const isWritten = await this.#writeStatus(observed, plan, outcome);

@@ -165,3 +165,15 @@ test("a Topic shows the controller's verdict, and is applied once the limit allo
   await world.pass(11_000);
   expect(readyOf(world, "team.a")?.reason).toBe("Serving");
 });
+
+test("a tenant's Topic waits until the controller has the Cluster's current limits", async () => {
+  const world = await started({ from: "Same" });
+  await putTopic(world, "team.a", { partitions: 2 });
+  const { ensure } = world.controls;
+  world.controls.ensure = () => world.control;
+  world.edit({ allowedNamespaces: { from: "All", limits: [{ maxPartitions: 1 }] } });
+  await world.pass(3000);
+  world.controls.ensure = ensure;
+  await world.pass(61_000);
+  expect([readyOf(world, "team.a")?.reason, world.control.status().topics]).toEqual(["PartitionLimitExceeded", []]);
+});
