@@ -6,6 +6,7 @@ import type { TopicRow } from "#contract/rows.ts";
 import { metadata } from "#protocol/apis/03-metadata.ts";
 import { createTopics } from "#protocol/apis/19-create-topics.ts";
 import { deleteTopics } from "#protocol/apis/20-delete-topics.ts";
+import { describeAcls } from "#protocol/apis/29-describe-acls.ts";
 import { createPartitions } from "#protocol/apis/37-create-partitions.ts";
 import { incrementalAlterConfigs } from "#protocol/apis/44-incremental-alter-configs.ts";
 import { ANONYMOUS, Client } from "../security/access-control.ts";
@@ -81,6 +82,18 @@ test("a share opens only its operations, and only while the topic's row has it",
     return allowedOn(topic.name);
   });
   expect(allowed).toEqual([["READ", "DESCRIBE"], ["WRITE", "DESCRIBE"], []]);
+});
+
+test("DescribeAcls names the tenant of a conditional ACL, so that a mirror does not copy it", async () => {
+  begin([ANONYMOUS]);
+  const any = { resourceNameFilter: null, principalFilter: null, hostFilter: null };
+  const filter = { ...any, resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 };
+  const described = await Promise.all([1, 3].map((version) => broker.connect().request(describeAcls, version, filter)));
+  const tenants = described.map(({ resources }) => resources.flatMap(({ acls }) => acls.map(({ tenant }) => tenant)));
+  expect(tenants).toEqual([
+    ["", ""],
+    ["team", "team"],
+  ]);
 });
 
 async function changeTopics(): Promise<unknown[]> {

@@ -69,12 +69,14 @@ const shown = ({
   resourceName,
   patternType,
   host,
+  condition,
 }: AclRow): string[] => [
   principal,
   permission.toLowerCase(),
   operation.toLowerCase(),
   resourceType.toLowerCase(),
-  patternType === "PREFIXED" ? `${resourceName}…` : resourceName,
+  (patternType === "PREFIXED" ? `${resourceName}…` : resourceName) +
+    (condition === undefined ? "" : " (own or shared)"),
   host,
 ];
 

@@ -24,7 +24,7 @@ export async function aclsOf(client: AdminClient): Promise<AclRow[]> {
   });
   return resources.flatMap(({ resourceType, resourceName, patternType, acls }) =>
     acls.map(
-      ({ principal, host, operation, permissionType }): AclRow => ({
+      ({ principal, host, operation, permissionType, tenant }): AclRow => ({
         resourceType: wordOf(resourceTypes, resourceType),
         resourceName,
         patternType: wordOf(patternTypes, patternType),
@@ -32,6 +32,7 @@ export async function aclsOf(client: AdminClient): Promise<AclRow[]> {
         host,
         operation: wordOf(operations, operation),
         permission: wordOf(permissions, permissionType),
+        ...(tenant !== "" && { condition: { namespace: tenant } }),
       }),
     ),
   );

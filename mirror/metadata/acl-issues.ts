@@ -3,7 +3,7 @@ import { type AclRow, EVERY_HOST, EVERY_USER } from "#contract/acls.ts";
 import type { MirrorIssue } from "#contract/mirror-report.ts";
 import { principalOf } from "#contract/users.ts";
 import type { AclPlan, SkippedAcl } from "./acl-plan.ts";
-import { type AclSet, isAllow, isDeny, isKnown } from "./acl-scope.ts";
+import { type AclSet, isAllow, isDeny, isKnown, isUnconditional } from "./acl-scope.ts";
 
 const NAMES_SHOWN_MAX = 3;
 
@@ -76,6 +76,11 @@ export function unsupportedIssues(source: readonly AclRow[], copied: readonly Ac
     "the target applies only User principals, and Group principals from OAuth tokens (groupsClaim); " +
     "add a Deny for each of its users whose token does not name this group";
   const issues = ineffective.map((deny) => aclIssue(deny, { reason, message: noEffect }));
+  if (!source.every(isUnconditional)) {
+    const message =
+      "tenants' ACLs on their prefixes and on shared topics are not copied; grant that access in the target";
+    issues.push({ kind: "acl", name: "tenants", reason, message, isExpected: true });
+  }
   if (source.every(isKnown)) return issues;
   const message = "ACLs with an operation or a resource type that Tidemark lacks are not copied";
   return [...issues, { kind: "acl", name: "*", reason, message, isExpected: true }];

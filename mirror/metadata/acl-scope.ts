@@ -32,6 +32,9 @@ export const isDeny = ({ permission }: AclRow): boolean => permission === "DENY"
 /** A newer source may have an operation or a resource type that has no name here. */
 export const isKnown = (acl: AclRow): boolean => !Object.values(acl).includes(undefined);
 
+/** A copy would lose the condition, and open other namespaces' topics under a tenant's prefix. */
+export const isUnconditional = ({ condition }: AclRow): boolean => condition === undefined;
+
 export const isClusterWide = (acl: AclRow): boolean =>
   isWildcard(acl) || !["TOPIC", "GROUP", "TRANSACTIONAL_ID"].includes(acl.resourceType);
 

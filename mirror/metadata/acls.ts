@@ -11,7 +11,7 @@ import type { MirrorSettings } from "../settings.ts";
 import { groupOrigins } from "./acl-groups.ts";
 import { lastingIssues, unsupportedIssues } from "./acl-issues.ts";
 import { applyAcls } from "./acl-round.ts";
-import { type AclFacts, AclSet, isKnown } from "./acl-scope.ts";
+import { type AclFacts, AclSet, isKnown, isUnconditional } from "./acl-scope.ts";
 import { sourceMetadata, targetStatus } from "./clusters.ts";
 
 export interface AclClusters extends Pick<MirrorContext, "source" | "sourceClusterId" | "target"> {
@@ -73,10 +73,10 @@ export async function readAcls(clusters: AclClusters): Promise<AclState | Mirror
   if (stored === null) return NO_TARGET_ACLS;
   const { copiedAcls: copied } = await mirrorAcls(clusters.target, { acls: [], removedAcls: [] });
   const copies = new AclSet(copied);
-  const facts = { source: source.filter(isKnown), copied, topics: await topicsOf(clusters) };
+  const facts = { source: source.filter(isKnown).filter(isUnconditional), copied, topics: await topicsOf(clusters) };
   return {
     facts: { ...facts, groups: await groupOrigins(clusters, facts) },
-    local: new AclSet(stored.filter((acl) => !copies.has(acl))),
+    local: new AclSet(stored.filter((acl) => isUnconditional(acl) && !copies.has(acl))),
     unsupported: unsupportedIssues(source, copied),
   };
 }

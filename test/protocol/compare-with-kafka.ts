@@ -49,6 +49,7 @@ function parseVersions(text: string | undefined): { first: number; last: number 
 const ownFields: ReadonlySet<string> = new Set([
   "AlterPartitionReassignmentsRequest.throttleBytesPerSecond 10000",
   "AlterPartitionReassignmentsResponse.throttleBytesPerSecond 10000",
+  "DescribeAclsResponse.resources.acls.tenant 10000",
   "WriteTxnMarkersRequest.markers.mustSync 10000",
   "WriteTxnMarkersRequest.markers.topics.stamp 10000",
   "WriteTxnMarkersResponse.markers.topics.partitions.position 10000",

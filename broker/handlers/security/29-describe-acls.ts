@@ -1,5 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type AclRow, filterMatches } from "#contract/acls.ts";
+import { isInUserRow } from "#contract/conditional-acls.ts";
 import { type DescribeAclsRequest, type DescribeAclsResponse, describeAcls } from "#protocol/apis/29-describe-acls.ts";
 import { entryOf, filterOf, resourceOf, UNKNOWN_ENUM_VALUE } from "../../security/acl-wire.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
@@ -29,9 +30,14 @@ function describe(request: DescribeAclsRequest, call: Call<unknown>, broker: Bro
   return { throttleTimeMs: 0, errorCode: 0, errorMessage: null, resources: byResource(rows) };
 }
 
+const describedEntryOf = (acl: AclRow): Resource["acls"][number] => ({
+  ...entryOf(acl),
+  tenant: isInUserRow(acl) ? (acl.condition?.namespace ?? "") : "",
+});
+
 function byResource(rows: readonly AclRow[]): Resource[] {
   const groups = Map.groupBy(rows, (row) => `${row.resourceType} ${row.patternType} ${row.resourceName}`);
-  return [...groups.values()].map((group) => ({ ...resourceOf(group[0]!), acls: group.map(entryOf) }));
+  return [...groups.values()].map((group) => ({ ...resourceOf(group[0]!), acls: group.map(describedEntryOf) }));
 }
 
 export const describeAclsHandler = handler(describeAcls, { served: { min: 1, max: 3 } }, (request, call, broker) =>

@@ -25,7 +25,14 @@ const response = {
     resourceType: int8,
     resourceName: string,
     patternType: int8.default(3),
-    acls: array({ principal: string, host: string, operation: int8, permissionType: int8 }),
+    acls: array({
+      principal: string,
+      host: string,
+      operation: int8,
+      permissionType: int8,
+      /** Tidemark's own: the ACL applies only to the own and shared topics of this namespace. Empty: to all. */
+      tenant: string.since(2).tagged(10_000).ignorable(),
+    }),
   }),
 };
 
