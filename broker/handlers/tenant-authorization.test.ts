@@ -101,11 +101,20 @@ async function changeTopics(): Promise<unknown[]> {
   const name = "team.a";
   const wanted = { name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
   await connection.request(createTopics, 7, { topics: [wanted], timeoutMs: 1000 });
-  await connection.request(metadata, 12, { topics: [{ name }], allowAutoTopicCreation: true });
-  await connection.request(createPartitions, 3, { topics: [{ name, count: 2, assignments: null }], timeoutMs: 1000 });
+  const included = { includeClusterAuthorizedOperations: false, includeTopicAuthorizedOperations: false };
+  await connection.request(metadata, 12, { topics: [{ name }], allowAutoTopicCreation: true, ...included });
+  await connection.request(createPartitions, 3, {
+    topics: [{ name, count: 2, assignments: null }],
+    timeoutMs: 1000,
+    validateOnly: false,
+  });
   const resources = [{ resourceType: 2, resourceName: name, configs: [] }];
   await connection.request(incrementalAlterConfigs, 1, { resources, validateOnly: false });
-  await connection.request(deleteTopics, 6, { topics: [{ name, topicId: NO_TOPIC_ID }], timeoutMs: 1000 });
+  await connection.request(deleteTopics, 6, {
+    topics: [{ name, topicId: NO_TOPIC_ID }],
+    topicNames: [],
+    timeoutMs: 1000,
+  });
   return broker.asked.map((request) => ("requester" in request ? request.requester : null));
 }
 
@@ -120,6 +129,8 @@ test("a superuser is no tenant", async () => {
 });
 
 test("a deletion by an id that the broker does not know is not sent to the controller", async () => {
-  const { responses } = await broker.connect().request(deleteTopics, 6, { topics: [{ name: null, topicId: idOf(9) }] });
+  const { responses } = await broker
+    .connect()
+    .request(deleteTopics, 6, { topics: [{ name: null, topicId: idOf(9) }], topicNames: [], timeoutMs: 1 });
   expect([responses[0]?.errorCode, broker.asked]).toEqual([kafkaErrors.UNKNOWN_TOPIC_ID, []]);
 });

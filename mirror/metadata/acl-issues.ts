@@ -77,8 +77,7 @@ export function unsupportedIssues(source: readonly AclRow[], copied: readonly Ac
     "add a Deny for each of its users whose token does not name this group";
   const issues = ineffective.map((deny) => aclIssue(deny, { reason, message: noEffect }));
   if (!source.every(isUnconditional)) {
-    const message =
-      "tenants' ACLs on their prefixes and on shared topics are not copied; grant that access in the target";
+    const message = "tenants' ACLs on prefixes and shared topics are not copied; grant that access in the target";
     issues.push({ kind: "acl", name: "tenants", reason, message, isExpected: true });
   }
   if (source.every(isKnown)) return issues;
