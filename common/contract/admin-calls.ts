@@ -2,12 +2,11 @@
 import type { BrokerId, PartitionIndex, TopicId } from "../base/ids.ts";
 import type { OffsetRanges } from "../base/offset-ranges.ts";
 import type { ReportResponse } from "./mirror-report-requests.ts";
-import type { TopicOwner } from "./rows.ts";
+import type { TopicOwner, TopicShares } from "./rows.ts";
 import type { AclFilter, AclRow } from "./acls.ts";
 import type { BackupRequest, BackupResponse } from "./backup-control.ts";
 import type { MirrorAdminRequest, MirrorResponse } from "./mirror.ts";
 import type { MoveCause } from "./balancing.ts";
-import type { TopicShares } from "./conditional-acls.ts";
 import type { SkipRequest } from "./damage.ts";
 import type { ConfigAuthor } from "./group-settings.ts";
 import type { ManagedUser } from "./managed-user.ts";

@@ -1,11 +1,11 @@
 import { type AclRow, aclKey, type Operation } from "./acls.ts";
-import type { TopicRow } from "./rows.ts";
+import type { TopicRow, TopicShares } from "./rows.ts";
 import type { Security } from "./security.ts";
 
 /*
  * A tenant's ACLs on its prefix and on shared topics depend on the topic's row, so the commit that creates a topic or
- * ends a share also closes the topic. They are stored in the user's row, where release 0.7.0 ignores them: a broker that
- * cannot evaluate the condition grants nothing (docs/adr/0094).
+ * ends a share also closes the topic. They are stored in the user's row, where release 0.7.0 ignores them: a broker
+ * that cannot evaluate the condition grants nothing (docs/adr/0094).
  */
 
 /** The ACL on a Topic's own topic is stored with the unconditional ones, because 0.7.0 grants it too. */
@@ -13,12 +13,6 @@ export const isInUserRow = ({ condition }: AclRow): boolean => condition !== und
 
 /** Of one user, whose row has to fit into a MetadataShard. */
 export const USER_ROW_ACLS_MAX = 200;
-
-/** The namespaces with which a Topic shares its topic. */
-export interface TopicShares {
-  readonly read?: readonly string[];
-  readonly write?: readonly string[];
-}
 
 const SHARED_OPERATIONS: Readonly<Record<keyof TopicShares, readonly Operation[]>> = {
   read: ["READ", "DESCRIBE", "DESCRIBE_CONFIGS"],

@@ -13,7 +13,6 @@ import type {
 import type { Able } from "./abilities.ts";
 import type { BackupRow, CappedReplication, TopicRestore } from "./backup.ts";
 import type { MoveCause } from "./balancing.ts";
-import type { TopicShares } from "./conditional-acls.ts";
 import type { Demotion } from "./demotion.ts";
 import type { Substitute } from "./healing.ts";
 import type { KnownLoss } from "./known-loss.ts";
@@ -119,6 +118,12 @@ export type RequiredRowField = keyof {
 
 /** The Topic resource that manages a topic. */
 export type TopicOwner = ResourceOwner;
+
+/** The namespaces with which a Topic shares its topic. */
+export interface TopicShares {
+  readonly read?: readonly string[];
+  readonly write?: readonly string[];
+}
 
 export interface TopicRow {
   readonly topicId: TopicId;

@@ -1,10 +1,10 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
-import { isSameShares, type TopicShares } from "#contract/conditional-acls.ts";
+import { isSameShares } from "#contract/conditional-acls.ts";
 import type { BrokerConfigLayers } from "#contract/config-values.ts";
 import { withKeptConfig, withoutKeptKeys } from "#contract/kept-config.ts";
 import { isSameOwner, isSameResource } from "#contract/resource-owner.ts";
-import type { TopicOwner, TopicRow } from "#contract/rows.ts";
+import type { TopicOwner, TopicRow, TopicShares } from "#contract/rows.ts";
 import { countingNamespaceOf } from "#contract/tenancy.ts";
 import { applyAll, draftOf } from "../apply.ts";
 import type { Change } from "../changes.ts";

@@ -1,10 +1,10 @@
 import { assert } from "#base/assert.ts";
 import type { AdminRequest } from "#contract/admin-calls.ts";
-import { isSameShares, type TopicShares } from "#contract/conditional-acls.ts";
+import { isSameShares } from "#contract/conditional-acls.ts";
 import { isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
 import { withoutKeptKeys } from "#contract/kept-config.ts";
 import { isSameOwner, isSameResource } from "#contract/resource-owner.ts";
-import type { TopicOwner, TopicRow } from "#contract/rows.ts";
+import type { TopicOwner, TopicRow, TopicShares } from "#contract/rows.ts";
 import type { ViolatedLimit, Violation } from "#contract/tenant-policy.ts";
 import { NO_PARTITIONS, type PartitionHealth, type TopicOverview } from "../../ports/cluster-overview.ts";
 import type { ClusterResource, TopicResource } from "../../specs/custom-resources.ts";

@@ -12,7 +12,7 @@ export interface PrefixClaim {
   readonly namespacesInUse: () => readonly string[];
 }
 
-/** The tenant's prefixes that no other tenant can match. A tenant keeps a prefix that it used before an overlap began. */
+/** The tenant's prefixes that no other tenant can match, and those that it used before an overlap began. */
 export function ownedPrefixesOf({ cluster, namespace, heldPrefixes, namespacesInUse }: PrefixClaim): string[] {
   const tenancy = tenancyOf(cluster);
   const { from, names = [] } = cluster.spec.allowedNamespaces ?? {};
