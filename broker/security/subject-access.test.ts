@@ -11,7 +11,7 @@ function producerOfOrders(mode: AuthorizationMode): { access: RegistryAccess; de
   const acl = { ...topic, ...caller, operation: "WRITE", permission: "ALLOW" } as const;
   broker.apply({ security: { decoyKey: "d", users: [], acls: [acl] } });
   return {
-    access: subjectAccessOf(broker.context.access, caller),
+    access: subjectAccessOf(broker.context, caller),
     denials: () => broker.lines.filter(({ message }) => message.startsWith("authorization")).length,
   };
 }
@@ -38,4 +38,19 @@ test("a producer reads and registers its topic's subjects, and only denials of n
 test("in authorization mode Report, everything is allowed and visible", () => {
   const { access, denials } = producerOfOrders("Report");
   expect([access.may("Delete", "payments-value"), access.sees("payments-value"), denials()]).toEqual([true, true, 1]);
+});
+
+test.each([
+  ["without authorization", {}],
+  ["in mode Report", { authorization: { superUsers: [], mode: "Report" } }],
+  ["for a superuser", { authorization: { superUsers: ["User:admin"], mode: "Enforce" } }],
+] as const)("a call for a tenant has exactly the ACLs that it carries, also %s", (_, options) => {
+  const caller = { principal: "User:admin", host: "" };
+  const prefix = { resourceType: "TOPIC", resourceName: "a.", patternType: "PREFIXED" } as const;
+  const condition = { namespace: "a", prefix: "a." };
+  const acls = [{ ...prefix, ...caller, operation: "WRITE", permission: "ALLOW", condition }] as const;
+  const access = subjectAccessOf(new TestBroker(options).context, { ...caller, tenant: { namespace: "a", acls } });
+  expect([access.may("Write", "a.orders-value"), access.sees("a.orders-value")]).toEqual([true, true]);
+  expect([access.may("Write", "b.orders-value"), access.sees("b.orders-value")]).toEqual([false, false]);
+  expect([access.may("Delete", "a.orders-value"), access.mayAlterCluster]).toEqual([false, false]);
 });

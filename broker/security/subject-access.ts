@@ -1,6 +1,8 @@
 import { CLUSTER_NAME, type Operation } from "#contract/acls.ts";
 import type { RegistryAccess, RegistryCaller, SubjectOperation } from "#contract/registry.ts";
 import { type AccessControl, Client } from "./access-control.ts";
+import { Rights, type TopicLookup } from "./authorizer.ts";
+import { VerdictBudget } from "./verdict-budget.ts";
 
 /** The name of the schema registry in the log of authorization denials. */
 const API = "SchemaRegistry";
@@ -19,8 +21,27 @@ export function topicOfSubject(subject: string): string {
   return subject.replace(/^:\.[^:]*:/, "").replace(/(?<=.)-(?:key|value)$/s, "");
 }
 
-/** A caller's permissions in the schema registry (ADR 73). `access` is null in a cluster without authorization. */
-export function subjectAccessOf(access: AccessControl | null, caller: RegistryCaller): RegistryAccess {
+interface Host {
+  /** Null in a cluster without authorization. */
+  readonly access: AccessControl | null;
+  readonly image: { readonly topicByName: TopicLookup };
+}
+
+/** A caller's permissions in the schema registry (ADR 73). */
+export function subjectAccessOf({ access, image }: Host, caller: RegistryCaller): RegistryAccess {
+  if (caller.tenant !== undefined) {
+    const topicByName: TopicLookup = (name) => image.topicByName(name);
+    const rights = new Rights(caller.tenant.acls, { isSuperUser: false, budget: new VerdictBudget(), topicByName });
+    const sees: RegistryAccess["sees"] = (subject, operation = "Describe") =>
+      rights.allows(topicOperations[operation], "TOPIC", topicOfSubject(subject));
+    const mayAlterCluster = rights.allows("ALTER", "CLUSTER", CLUSTER_NAME);
+    return {
+      principal: caller.principal,
+      may: (operation, subject) => sees(subject, operation),
+      sees,
+      mayAlterCluster,
+    };
+  }
   if (access === null) return UNRESTRICTED;
   const client = new Client(access, caller);
   return {

@@ -1,3 +1,5 @@
+import type { AclRow } from "./acls.ts";
+
 /**
  * The schema registry's requests and responses. Any broker authenticates the caller and sends the request to the
  * leader of the registry's topic, which authorizes and executes it. Bodies have the JSON form of Confluent's REST API.
@@ -259,6 +261,11 @@ export interface RegistryCaller {
   /** Such as `Group:payments`; undefined if the client has no groups. */
   readonly groups?: readonly string[] | undefined;
   readonly host: string;
+  /**
+   * Set only by the operator, when it acts for a namespace. The leader enforces exactly these ACLs, whatever their
+   * principals and hosts, and also in a cluster without authorization. A leader of 0.7.0 ignores the field.
+   */
+  readonly tenant?: { readonly namespace: string; readonly acls: readonly AclRow[] };
 }
 
 /** Describe reads a subject, Write registers, AlterConfigs sets its level and mode, and Delete deletes. */

@@ -27,7 +27,7 @@ interface Entry {
   refresh: Promise<void> | null;
 }
 
-type Host = Pick<BrokerContext, "access" | "clock" | "deadlines">;
+type Host = Pick<BrokerContext, "access" | "image" | "clock" | "deadlines">;
 
 export function schemaCacheCounters(metrics: Metrics): Readonly<Record<"hit" | "stale" | "miss", Counter>> {
   const counter = (result: string): Counter =>
@@ -91,7 +91,7 @@ export class SchemaCache implements SchemaRegistry {
   #entryFor(key: string, caller: RegistryCaller): Entry | undefined {
     const entry = this.#entries.get(key);
     if (entry === undefined) return undefined;
-    const access = subjectAccessOf(this.#host.access, caller);
+    const access = subjectAccessOf(this.#host, caller);
     return entry.response.subjects?.some((subject) => access.sees(subject)) === true ? entry : undefined;
   }
 
