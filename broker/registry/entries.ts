@@ -89,8 +89,14 @@ export interface LogGaps {
   readonly missingCount: number;
 }
 
+/** Every version and setting of a subject repeats the field, so it lasts exactly as long as the subject. */
+interface OfSubject {
+  /** The namespace that created the subject, whoever wrote this entry. Release 0.7.0 omits it from new entries. */
+  readonly madeIn?: string | undefined;
+}
+
 /** The settings of `/config`. A scope is a subject, a context's prefix, or "" for the registry. */
-export interface Config {
+export interface Config extends OfSubject {
   readonly kind: "level";
   readonly scope: string;
   readonly level: CompatibilityLevel;
@@ -99,7 +105,13 @@ export interface Config {
   readonly normalize?: boolean | undefined;
 }
 
-export interface Version {
+interface Mode extends OfSubject {
+  readonly kind: "mode";
+  readonly scope: string;
+  readonly mode: RegistryMode;
+}
+
+export interface Version extends OfSubject {
   readonly kind: "version";
   readonly subject: string;
   readonly version: number;
@@ -129,7 +141,7 @@ export type Entry =
   | { readonly kind: "start" }
   | NextId
   | Config
-  | { readonly kind: "mode"; readonly scope: string; readonly mode: RegistryMode };
+  | Mode;
 
 /** Stores an entry under its key, or removes the key if `entry` is null. */
 export interface Change {
@@ -166,6 +178,7 @@ export const recordOf = ({ key, entry }: Change): StoredRecord => ({
 
 const format = (value: unknown): boolean => value === FORMAT;
 const ofId = { format, context: text, id: whole(1), fingerprint: text };
+const madeIn = optional(text);
 const entryShape = tagged("kind", {
   schema: object({
     ...ofId,
@@ -183,7 +196,7 @@ const entryShape = tagged("kind", {
     ranges: optional(list(object({ first: whole(1), last: whole(1) }))),
     nameFilter: optional(text),
   }),
-  version: object({ format, subject: text, version: whole(1), id: whole(1), isDeleted: flag }),
+  version: object({ format, subject: text, version: whole(1), id: whole(1), isDeleted: flag, madeIn }),
   floor: object({
     format,
     floor: whole(1),
@@ -200,8 +213,9 @@ const entryShape = tagged("kind", {
     level: oneOf(...compatibilityLevels),
     inheritsLevel: optional(flag),
     normalize: optional(flag),
+    madeIn,
   }),
-  mode: object({ format, scope: text, mode: oneOf(...registryModes) }),
+  mode: object({ format, scope: text, mode: oneOf(...registryModes), madeIn }),
 });
 
 const decoder = new TextDecoder();

@@ -4,7 +4,7 @@ import { MEBIBYTE, REFERENCES_MAX, SCHEMA_BYTES_MAX } from "#schemas/limits.ts";
 import type { Change, LogGaps, Schema, Version } from "./entries.ts";
 import type { RegistryState } from "./registry-state.ts";
 import { reject, rejectLost, rejectSubject, rejectVersion } from "./rejection.ts";
-import { contextOf } from "./subjects.ts";
+import { contextOf, isSubject } from "./subjects.ts";
 
 /** Everything that the execution of one request may use. It changes nothing. */
 export interface Execution {
@@ -22,14 +22,26 @@ export interface Execution {
 export interface Outcome {
   readonly body: unknown;
   readonly changes?: readonly Change[];
-  /** As in `RegistrySuccess`. */
+  /** These two are as in `RegistrySuccess`. */
   readonly subjects?: readonly string[];
+  readonly creators?: readonly (string | null)[];
 }
 
 /** Call it before looking the subject up, so that the error does not reveal whether the subject exists. */
 export function authorize({ access }: Execution, operation: SubjectOperation, subject: string): void {
   if (access.may(operation, subject)) return;
-  reject("forbidden", `Not authorized for subject '${subject}': add an ACL that allows ${operation} on its topic.`);
+  const remedy =
+    access.isForeign?.(operation, subject) === true
+      ? `your namespace did not create it; use another name, or ask an administrator for ${operation} on its topic`
+      : `add an ACL that allows ${operation} on its topic`;
+  reject("forbidden", `Not authorized for subject '${subject}': ${remedy}.`);
+}
+
+/** The field `madeIn` of a version or setting that the operation stores. */
+export function madeInOf({ state, access }: Execution, operation: SubjectOperation, scope: string): string | undefined {
+  if (!isSubject(scope)) return undefined;
+  const creator = state.creatorOf(scope);
+  return creator === undefined ? access.creatingNamespace?.(operation, scope) : (creator ?? undefined);
 }
 
 export function authorizeCluster({ access }: Execution, action: string): void {

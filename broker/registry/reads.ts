@@ -121,13 +121,15 @@ async function schemaOutcome(
 ): Promise<Outcome> {
   const versions = execution.state.versionsOf(schema).slice(0, CACHED_SUBJECTS_MAX);
   const subjects = distinct([subject, ...versions.map((version) => version.subject)]);
+  const creators = subjects.map((one) => execution.state.creatorOf(one) ?? null);
+  const forCache = { subjects, ...(creators.some((one) => one !== null) && { creators }) };
   const body = await schemaBody(execution, schema, request.format);
-  if (schema.context === DEFAULT_CONTEXT) return { body, subjects };
+  if (schema.context === DEFAULT_CONTEXT) return { body, ...forCache };
   // A client that does not know the context would take the references from the default context.
   const qualified = (name: string): string => (name.startsWith(":.") ? name : prefixOf(schema.context) + name);
   const references = body.references?.map((reference) => ({ ...reference, subject: qualified(reference.subject) }));
   const name = nameOf(request.subject ?? "");
-  return { body: { ...(name !== "" && { subject: qualified(name) }), ...body, references }, subjects };
+  return { body: { ...(name !== "" && { subject: qualified(name) }), ...body, references }, ...forCache };
 }
 
 export const getById = (execution: Execution, request: RequestOf<"getById">): Promise<Outcome> =>

@@ -5,6 +5,7 @@ import {
   authorizeCluster,
   type Execution,
   grantingSubject,
+  madeInOf,
   type Outcome,
   requireWritable,
   run,
@@ -40,11 +41,13 @@ interface Registered {
 const GUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 export async function lookUp(execution: Execution, request: RequestOf<"lookUp">): Promise<Outcome> {
-  const { state } = execution;
+  const { state, access } = execution;
   const named = subjectOf(request.subject);
   authorize(execution, "Describe", named);
   // A deserializer that got a schema from another context looks up its version without naming that context.
-  const others = state.hasSubject(named) ? [] : state.qualifiedSubjects(request.subject);
+  const others = state.hasSubject(named)
+    ? []
+    : state.qualifiedSubjects(request.subject).filter((one) => access.sees(one));
   const subject = others.length === 1 ? others[0]! : named;
   if (state.versions(subject, request).length === 0) rejectSubject(subject);
   const version = findVersion(state, await submit(execution, subject, request), request);
@@ -100,7 +103,9 @@ async function incompatibilities(
 export async function repeatedRegistration(execution: Execution, request: Registration): Promise<Outcome | null> {
   if (request.schema.id !== undefined) return null;
   const existing = existingVersion(execution.state, await submitted(execution, request), request);
-  return existing && outcomeOf(execution, existing, request);
+  // Another namespace may have created the subject while the schema was parsed.
+  if (existing === null || !execution.access.sees(existing.version.subject, "Write")) return null;
+  return outcomeOf(execution, existing, request);
 }
 
 /** The state must not change until the promise settles. */
@@ -166,7 +171,8 @@ async function added(execution: Execution, submission: Submission, request: Regi
   const latest = live.slice(-1).map((one) => schemaOf(state, one))[0];
   const inherited = { metadata: content.metadata ?? latest?.metadata, ruleSet: latest?.ruleSet };
   const { schema, changes } = schemaFor(execution, submission, { ...content, ...inherited });
-  const version: Version = { kind: "version", subject, version: number, id: schema.id, isDeleted: false };
+  const madeIn = madeInOf(execution, "Write", subject);
+  const version: Version = { kind: "version", subject, version: number, id: schema.id, isDeleted: false, madeIn };
   // The new version replaces the soft-deleted versions of the same schema.
   const replaced = state
     .versionsOf(schema)
@@ -228,7 +234,9 @@ function imported(
   }
   if (existing !== undefined) return { version: existing, schema, changes };
   const number = given.version ?? nextVersion(state, subject);
-  const version: Version = { kind: "version", subject, version: number, id, isDeleted: false };
+  // An import creates a foreign subject, but can restore a lost version of a tenant's subject.
+  const madeIn = state.hasSubject(subject) ? madeInOf(execution, "Write", subject) : undefined;
+  const version: Version = { kind: "version", subject, version: number, id, isDeleted: false, madeIn };
   return { version, schema, changes: [...changes, put(version)] };
 }
 

@@ -2,6 +2,7 @@ import type { AttemptStamp } from "#base/attempt-fence.ts";
 import { SCHEMAS_TOPIC } from "#contract/internal-topics.ts";
 import {
   changesRegistry,
+  type CreatorLookup,
   type RegistryAccess,
   RegistryErrorCode,
   type RegistryFailure,
@@ -85,6 +86,8 @@ export class RegistryPartition extends KeyedPartition<RegistryPorts, StoredRegis
   override get memoryBytes(): number {
     return this.#state.memoryBytes;
   }
+
+  readonly creatorOf: CreatorLookup = (subject) => this.#state.creatorOf(subject);
 
   async respond(
     request: RegistryRequest,
@@ -274,5 +277,6 @@ const isLasting = (request: RegistryRequest): boolean =>
 
 function responseOf(result: Outcome | RegistryFailure): RegistryResponse {
   if (!("body" in result)) return result;
-  return { ok: true, body: result.body, ...(result.subjects && { subjects: result.subjects }) };
+  const { body, subjects, creators } = result;
+  return { ok: true, body, ...(subjects && { subjects }), ...(creators && { creators }) };
 }

@@ -152,7 +152,8 @@ export class RegistryService implements HostedRegistry {
     try {
       let threadMs = 0;
       const charge = (ms: number): void => void (threadMs += ms);
-      const response = await partition.respond(request, subjectAccessOf(this.#broker, caller), { charge, stamp });
+      const permissions = subjectAccessOf(this.#broker, caller, partition.creatorOf);
+      const response = await partition.respond(request, permissions, { charge, stamp });
       return threadMs > 0 ? { ...response, threadMs } : response;
     } catch (error) {
       this.#onBug(error);

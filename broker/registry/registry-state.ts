@@ -124,6 +124,14 @@ export class RegistryState {
     return this.#versionsBySubject.lists.has(subject);
   }
 
+  /** As in `CreatorLookup`. Versions take precedence, so an earlier setting does not claim imported versions. */
+  creatorOf(subject: string): string | null | undefined {
+    const entries = this.hasSubject(subject)
+      ? this.#versionsBySubject.get(subject)
+      : [this.ownConfig(subject), this.ownMode(subject)].filter((entry) => entry !== undefined);
+    return entries.length === 0 ? undefined : (entries.find(({ madeIn }) => madeIn !== undefined)?.madeIn ?? null);
+  }
+
   /** The subjects of this name outside the default context. */
   qualifiedSubjects(name: string): readonly string[] {
     return this.#qualifiedSubjects.get(name);
@@ -245,8 +253,8 @@ const RANGE_BYTES = 48;
 const JSON_FACTOR = 24;
 
 export function entryBytes(entry: Entry): number {
-  if (entry.kind === "version") return ENTRY_BYTES + 3 * stringBytes(entry.subject);
-  if ("scope" in entry) return ENTRY_BYTES + 2 * stringBytes(entry.scope);
+  if (entry.kind === "version") return ENTRY_BYTES + 3 * stringBytes(entry.subject) + stringBytes(entry.madeIn ?? null);
+  if ("scope" in entry) return ENTRY_BYTES + 2 * stringBytes(entry.scope) + stringBytes(entry.madeIn ?? null);
   if (!("context" in entry)) return ENTRY_BYTES;
   const contextBytes = stringBytes(entry.context);
   if (entry.kind === "retired") {

@@ -1,6 +1,6 @@
 import type { RegistryMode, RequestOf } from "#contract/registry.ts";
 import { type Change, put, remove } from "./entries.ts";
-import { authorize, authorizeCluster, type Execution, type Outcome, requireWritable } from "./execution.ts";
+import { authorize, authorizeCluster, type Execution, madeInOf, type Outcome, requireWritable } from "./execution.ts";
 import { beforeImports } from "./ids.ts";
 import { reject, rejectSubject } from "./rejection.ts";
 import { contextOf, isSubject, prefixOf, scopeOf } from "./subjects.ts";
@@ -47,9 +47,11 @@ export function setNormalize(execution: Execution, request: RequestOf<"setNormal
   requireWritable(execution, scope);
   const { normalize } = request;
   const level = state.level(scope);
+  const inheritsLevel = state.ownLevel(scope) === undefined;
+  const madeIn = madeInOf(execution, "AlterConfigs", scope);
   return {
     body: { compatibility: level, normalize },
-    changes: [put({ kind: "level", scope, level, inheritsLevel: state.ownLevel(scope) === undefined, normalize })],
+    changes: [put({ kind: "level", scope, level, inheritsLevel, normalize, madeIn })],
   };
 }
 
@@ -65,7 +67,8 @@ export function setConfig(execution: Execution, request: RequestOf<"setConfig">)
   if (isProducer && state.level(scope) === level) return { body };
   requireWritable(execution, alterableScope(execution, subject));
   if (state.ownLevel(scope) === level && normalize === stored) return { body };
-  return { body, changes: [put({ kind: "level", scope, level, normalize })] };
+  const madeIn = madeInOf(execution, "AlterConfigs", scope);
+  return { body, changes: [put({ kind: "level", scope, level, normalize, madeIn })] };
 }
 
 export function deleteConfig(execution: Execution, request: RequestOf<"deleteConfig">): Outcome {
@@ -96,7 +99,8 @@ export function setMode(execution: Execution, { subject, mode, force }: RequestO
       reject("notPermitted", "Cannot import since found existing subjects; set force=true to import beside them.");
     }
   }
-  const changes = state.ownMode(scope)?.mode === mode ? [] : [put({ kind: "mode", scope, mode }), ...floor];
+  const madeIn = madeInOf(execution, "AlterConfigs", scope);
+  const changes = state.ownMode(scope)?.mode === mode ? [] : [put({ kind: "mode", scope, mode, madeIn }), ...floor];
   return { body: { mode }, changes };
 }
 

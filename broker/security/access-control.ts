@@ -129,7 +129,7 @@ export class AccessControl {
   }
 
   /** Says that a client asked for something that it may not do. True when it is served all the same. */
-  deny(client: Client, { operation, type, name, api }: Refused): boolean {
+  deny(client: Client, { operation, type, name, api, why }: Refused): boolean {
     const { rule } = client.rights.verdict(operation, type, name);
     const isRefused = this.#mode === "Enforce";
     this.#denials.add(1);
@@ -140,7 +140,8 @@ export class AccessControl {
       operation,
       resource: `${type} ${name}`,
       api,
-      why: rule === null ? "no ACL allows the operation" : `an ACL denies the operation: ${JSON.stringify(rule)}`,
+      why:
+        why ?? (rule === null ? "no ACL allows the operation" : `an ACL denies the operation: ${JSON.stringify(rule)}`),
     });
     return !isRefused;
   }
@@ -158,11 +159,13 @@ function groupsText(groups: readonly string[]): string {
   return groups.slice(0, LOGGED_GROUPS_MAX).join(", ") + (omitted > 0 ? ` and ${omitted} more` : "");
 }
 
-interface Refused {
+export interface Refused {
   readonly operation: Operation;
   readonly type: ResourceType;
   readonly name: string;
   readonly api: string;
+  /** The cause, if the ACLs on the resource do not explain the denial. */
+  readonly why?: string;
 }
 
 /** One client by one name: its rights are looked up when the rules change, not at each request. */

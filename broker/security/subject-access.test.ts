@@ -11,7 +11,7 @@ function producerOfOrders(mode: AuthorizationMode): { access: RegistryAccess; de
   const acl = { ...topic, ...caller, operation: "WRITE", permission: "ALLOW" } as const;
   broker.apply({ security: { decoyKey: "d", users: [], acls: [acl] } });
   return {
-    access: subjectAccessOf(broker.context, caller),
+    access: subjectAccessOf(broker.context, caller, () => null),
     denials: () => broker.lines.filter(({ message }) => message.startsWith("authorization")).length,
   };
 }
@@ -49,7 +49,8 @@ test.each([
   const prefix = { resourceType: "TOPIC", resourceName: "a.", patternType: "PREFIXED" } as const;
   const condition = { namespace: "a", prefix: "a." };
   const acls = [{ ...prefix, ...caller, operation: "WRITE", permission: "ALLOW", condition }] as const;
-  const access = subjectAccessOf(new TestBroker(options).context, { ...caller, tenant: { namespace: "a", acls } });
+  const tenant = { namespace: "a", acls };
+  const access = subjectAccessOf(new TestBroker(options).context, { ...caller, tenant }, () => "a");
   expect([access.may("Write", "a.orders-value"), access.sees("a.orders-value")]).toEqual([true, true]);
   expect([access.may("Write", "b.orders-value"), access.sees("b.orders-value")]).toEqual([false, false]);
   expect([access.may("Delete", "a.orders-value"), access.mayAlterCluster]).toEqual([false, false]);

@@ -246,6 +246,8 @@ export interface RegistrySuccess {
    * broker's cache. It can name other tenants' subjects, so it must never reach a client.
    */
   readonly subjects?: readonly string[];
+  /** The namespace that created each of `subjects`, or null. Omitted if all are null, and by a leader of 0.7.0. */
+  readonly creators?: readonly (string | null)[];
 }
 
 export type RegistryResponse = RegistrySuccess | RegistryFailure;
@@ -271,6 +273,9 @@ export interface RegistryCaller {
 /** Describe reads a subject, Write registers, AlterConfigs sets its level and mode, and Delete deletes. */
 export type SubjectOperation = "Describe" | "Write" | "AlterConfigs" | "Delete";
 
+/** The namespace that created a subject. Null if none did, and undefined if the subject has no version or setting. */
+export type CreatorLookup = (subject: string) => string | null | undefined;
+
 /** What one caller may do. */
 export interface RegistryAccess {
   /** `subject` has its context's prefix, unless it is in the default context. A denial is logged. */
@@ -279,8 +284,12 @@ export interface RegistryAccess {
   sees(subject: string, operation?: SubjectOperation): boolean;
   /** Required for imports, and for the settings of the registry and of a context. Reading `false` logs a denial. */
   readonly mayAlterCluster: boolean;
-  /** Omitted in a cluster without authorization. */
+  /** Omitted in a cluster without authorization, like the methods below. */
   readonly principal?: string;
+  /** Whether the operation is denied only because the caller's namespace did not create the subject. */
+  isForeign?(operation: SubjectOperation, subject: string): boolean;
+  /** The namespace to record if the operation creates the subject. */
+  creatingNamespace?(operation: SubjectOperation, subject: string): string | undefined;
 }
 
 /** Receives the CPU time that the leader's schema thread has spent on a request, for the caller's quota. */

@@ -35,3 +35,9 @@ test("an accepted loss, the setting normalize and ranges of deleted ids are kept
   expect(await scene.register(":.deleted:a", avro('"int"', { id: 9 }))).toBe(-42205);
   expect(await scene.register("B", avro(record("B"), { id: 3 }))).toBe(-42205);
 });
+
+test("a subject keeps the namespace that created it", async () => {
+  const { scene } = await load(fixtureOf(WRITERS[0], "subject-creators.json"));
+  const creators = ["version", "level", "mode", "foreign"].map(scene.partition.creatorOf);
+  expect(creators).toEqual(["shop", "shop", "shop", null]);
+});

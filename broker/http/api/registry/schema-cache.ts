@@ -91,8 +91,10 @@ export class SchemaCache implements SchemaRegistry {
   #entryFor(key: string, caller: RegistryCaller): Entry | undefined {
     const entry = this.#entries.get(key);
     if (entry === undefined) return undefined;
-    const access = subjectAccessOf(this.#host, caller);
-    return entry.response.subjects?.some((subject) => access.sees(subject)) === true ? entry : undefined;
+    const { subjects = [], creators = [] } = entry.response;
+    // A subject whose creator the leader did not name is foreign here, so the leader decides.
+    const access = subjectAccessOf(this.#host, caller, (subject) => creators[subjects.indexOf(subject)] ?? null);
+    return subjects.some((subject) => access.sees(subject)) ? entry : undefined;
   }
 
   #refresh(entry: Entry, loading: Promise<unknown>): Promise<void> {
