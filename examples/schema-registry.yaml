@@ -1,6 +1,6 @@
 # A secured Cluster with a schema registry. Apply it with `kubectl apply -f`, or run it with `tidemark up -f`.
-# On Kubernetes, applications set schema.registry.url to https://orders-http.NAMESPACE.svc:8082. They authenticate
-# there with HTTP Basic and the user name and password of their User's Secret, and trust the Secret's ca.crt.
+# A User's Secret has the registry's URL in schema.registry.url, the credentials for HTTP Basic in
+# basic.auth.user.info, and the CA certificate in ca.crt.
 #   tidemark schemas register orders-value examples/order.avsc --cluster orders
 apiVersion: tidemark.dev/v1alpha1
 kind: Cluster

@@ -12,7 +12,7 @@ import { tlsFolderOf } from "../local/tls-files.ts";
 import { AdminUser } from "./admin-user.ts";
 import type { Applied } from "./local-topics.ts";
 import { LocalTls, type TlsStart } from "./local-tls.ts";
-import { LocalUsers } from "./local-users.ts";
+import { LocalUsers, type RunningAt } from "./local-users.ts";
 
 /** A Cluster's spec, with everything written out that `security` stands for. */
 const written = (spec: ClusterSpec, chosen: SecurityLevel): ClusterSpec =>
@@ -117,13 +117,10 @@ export class LocalAccess {
    * @returns what was done for users of the files.
    * @throws TidemarkError REFUSED, PEER_UNREACHABLE, DISK_FULL, DISK_FAILED
    */
-  async renew(
-    controller: ControllerAt,
-    { clusterId, bootstrap }: { clusterId: string; bootstrap: string },
-  ): Promise<readonly Applied[]> {
-    await this.#admin?.renew(controller, clusterId);
-    writeClientFile(this.#folder, bootstrap);
-    return this.#users.apply(controller, { clusterId, bootstrap });
+  async renew(controller: ControllerAt, at: RunningAt): Promise<readonly Applied[]> {
+    await this.#admin?.renew(controller, at.clusterId);
+    writeClientFile(this.#folder, at.bootstrap);
+    return this.#users.apply(controller, at);
   }
 
   /** Replaces certificates that are damaged or about to expire. @throws TidemarkError DISK_FULL, DISK_FAILED */

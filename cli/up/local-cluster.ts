@@ -232,7 +232,9 @@ export class LocalCluster {
   }
 
   #renewAccess(): Promise<readonly Applied[]> {
-    return this.#access.renew(this.#controllerAt(), { clusterId: this.#clusterId, bootstrap: this.bootstrap });
+    const registryUrl = this.#options.hasSchemaRegistry ? this.#apiUrls[0] : undefined;
+    const at = { clusterId: this.#clusterId, bootstrap: this.bootstrap, registryUrl };
+    return this.#access.renew(this.#controllerAt(), at);
   }
 
   async #scaleDown(): Promise<void> {

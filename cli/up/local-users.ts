@@ -23,6 +23,13 @@ import type { Applied } from "./local-topics.ts";
 /** Has a folder for each user, with the files that a pod finds where the User's Secret is mounted. */
 const SECRETS_FOLDER = "secrets";
 
+export interface RunningAt {
+  readonly clusterId: string;
+  readonly bootstrap: string;
+  /** Undefined if the schema registry is off. */
+  readonly registryUrl?: string | undefined;
+}
+
 /**
  * The users that the files name. A password stands in its user's folder: another one that is written there becomes the
  * user's, and one that is deleted is made anew.
@@ -45,7 +52,7 @@ export class LocalUsers {
    * @returns what was done; nothing for a user that is as it was at the last look.
    * @throws TidemarkError REFUSED naming the user, PEER_UNREACHABLE, DISK_FULL, DISK_FAILED
    */
-  async apply(controller: ControllerAt, at: { clusterId: string; bootstrap: string }): Promise<readonly Applied[]> {
+  async apply(controller: ControllerAt, at: RunningAt): Promise<readonly Applied[]> {
     const applied: Applied[] = [];
     for (const user of this.#users) {
       const name = usernameOf(user);
@@ -59,7 +66,7 @@ export class LocalUsers {
         for (const warning of this.#warningsOf(user)) applied.push({ what, did: `warning: ${warning}` });
         this.#told.set(name, password);
       }
-      if (password !== "") this.#writeFiles(folder, { name, password, bootstrap: at.bootstrap });
+      if (password !== "") this.#writeFiles(folder, { ...at, name, password });
     }
     return applied;
   }
@@ -77,10 +84,12 @@ export class LocalUsers {
     return [...rejections, ...mistakesOf(user, name, this.#groupPrefixes), ...overlaps];
   }
 
-  #writeFiles(folder: string, of: { name: string; password: string; bootstrap: string }): void {
+  #writeFiles(folder: string, of: RunningAt & { name: string; password: string }): void {
     const { mechanism, ...access } = localClientAccess(this.#data, of.bootstrap);
     const login = mechanism === undefined ? null : { mechanism, username: of.name, password: of.password };
-    const files = bindingFiles({ ...access, login });
+    const schemaRegistry =
+      of.registryUrl === undefined ? undefined : { url: of.registryUrl, authorities: access.authorities };
+    const files = bindingFiles({ ...access, login, schemaRegistry });
     for (const name of BINDING_FILES) {
       const [file, text] = [path.join(folder, name), files[name]];
       const present = readText(file);

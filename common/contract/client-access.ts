@@ -9,6 +9,14 @@ export interface ClientAccess {
   /** Certificates as PEM that the client must trust; null where it needs none. */
   readonly authorities: string | null;
   readonly login: Login | null;
+  /** Absent if the cluster has no schema registry. */
+  readonly schemaRegistry?: RegistryAddress | undefined;
+}
+
+export interface RegistryAddress {
+  readonly url: string;
+  /** The cluster's one bundle of CA certificates, which a plaintext listener does not need; null if none is needed. */
+  readonly authorities: string | null;
 }
 
 type Login = PasswordLogin | TokenLogin | CertificateLogin;
@@ -82,7 +90,8 @@ export const clientSettings = (access: ClientAccess): Record<string, string> => 
  * Source: Service Binding for Kubernetes 1.0; Strimzi's Access Operator for the names.
  */
 export function bindingFiles(access: ClientAccess): Record<string, string> {
-  const { bootstrap, securityProtocol, authorities, login } = access;
+  const { bootstrap, securityProtocol, login, schemaRegistry } = access;
+  const authorities = access.authorities ?? schemaRegistry?.authorities ?? null;
   const names = login === null ? {} : { username: login.username, user: login.username, ...secretsOf(login) };
   const settings = clientSettings(access);
   const [mechanism, jaas] = [settings["sasl.mechanism"], settings["sasl.jaas.config"]];
@@ -99,9 +108,16 @@ export function bindingFiles(access: ClientAccess): Record<string, string> {
       ? {}
       : { "sasl.mechanism": mechanism, saslMechanism: mechanism, "sasl.jaas.config": jaas }),
     ...(authorities === null ? {} : { "ca.crt": authorities }),
+    ...(schemaRegistry && registryFiles(schemaRegistry, login)),
     "client.properties": propertiesText(settings),
   };
 }
+
+/** Named after the settings of Confluent's serializers. `client.properties` is only for Kafka's clients. */
+const registryFiles = ({ url }: RegistryAddress, login: Login | null): Record<string, string> => ({
+  "schema.registry.url": url,
+  ...(login !== null && "password" in login && { "basic.auth.user.info": `${login.username}:${login.password}` }),
+});
 
 /** What proves who the client is. Java takes key and certificates as one file. */
 function secretsOf(login: Login): Record<string, string> {
@@ -129,5 +145,7 @@ export const BINDING_FILES = [
   "tls.crt",
   "tls.key",
   "keystore.pem",
+  "schema.registry.url",
+  "basic.auth.user.info",
   "client.properties",
 ] as const;

@@ -34,8 +34,11 @@ export const hasBeenReady = (cluster: ClusterResource): boolean =>
   cluster.status?.["initialized"] === true || conditionOf(cluster, "Ready")?.status === "True";
 
 /** Clients read their settings once, so a Secret waits for the CA. A serving Cluster without one has a public CA. */
-export const awaitsCaCertificate = (cluster: ClusterResource, access: ListenerAccess): boolean =>
-  access.securityProtocol.endsWith("SSL") && access.authorities === null && !hasBeenReady(cluster);
+export function awaitsCaCertificate(cluster: ClusterResource, access: ListenerAccess): boolean {
+  const { securityProtocol, authorities, schemaRegistry } = access;
+  const hasTls = securityProtocol.endsWith("SSL") || schemaRegistry?.url.startsWith("https:") === true;
+  return hasTls && (authorities ?? schemaRegistry?.authorities ?? null) === null && !hasBeenReady(cluster);
+}
 
 /** The API server rejects longer messages. */
 const MESSAGE_LENGTH_MAX = 1024;

@@ -1,4 +1,5 @@
 import { expect, test } from "@jest/globals";
+import { BINDING_FILES, bindingFiles } from "#contract/client-access.ts";
 import type { ClusterSpec } from "../resources/cluster.ts";
 import { signsClients, withClientCa } from "./client-ca.ts";
 import type { ClusterResource } from "./custom-resources.ts";
@@ -56,4 +57,31 @@ test("a Cluster's own authority for clients goes to its listeners without its pr
   const filled = withClientCa(cluster, certificate + key);
   expect(filled.spec.listeners?.[0]?.authentication?.certificates).toEqual({ authorities: certificate });
   expect(signsClients(filled)).toBe(false);
+});
+
+function filesOf(spec: Partial<ClusterSpec>): Record<string, string> {
+  const cluster = clusterWith(undefined);
+  const trust = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "shop-ca" }, data: { "ca.crt": "CA" } };
+  const access = listenerAccessOf({ ...cluster, spec: { ...cluster.spec, ...spec } }, { trust })!;
+  return bindingFiles({ ...access, login: { mechanism: "SCRAM-SHA-512", username: "app", password: "secret" } });
+}
+
+test("the schema registry adds its URL and credentials to a client's files, and changes no other file", () => {
+  const files = filesOf({ security: "Secure", http: { schemaRegistry: {} } });
+  expect(files).toEqual({
+    ...filesOf({ security: "Secure", http: {} }),
+    "schema.registry.url": "https://shop-http.apps.svc:8082",
+    "basic.auth.user.info": "app:secret",
+  });
+  expect(BINDING_FILES).toEqual(expect.arrayContaining(Object.keys(files)));
+  expect(filesOf({ http: {} })).not.toHaveProperty(["schema.registry.url"]);
+});
+
+test("a client of a plaintext listener gets the CA certificate only if the registry has TLS", () => {
+  const plain = filesOf({ http: { schemaRegistry: {}, port: 8081 } });
+  expect([plain["schema.registry.url"], plain["ca.crt"]]).toEqual(["http://shop-http.apps.svc:8081", undefined]);
+  expect(filesOf({ http: { schemaRegistry: {}, tls: {} } })).toMatchObject({
+    "ca.crt": "CA",
+    "client.properties": plain["client.properties"],
+  });
 });

@@ -1,3 +1,4 @@
+import type { RegistryAddress } from "#contract/client-access.ts";
 import { isPasswordMechanism, type PasswordMechanism } from "#contract/users.ts";
 import { dataOf, type KubernetesObject } from "../ports/kubernetes.ts";
 import { mechanismsOf } from "../resources/security.ts";
@@ -6,7 +7,7 @@ import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { namesOf } from "./naming.ts";
 import { securedCluster } from "./secured-cluster.ts";
-import { isExternal } from "./services.ts";
+import { httpApiUrlOf, isExternal } from "./services.ts";
 
 /** What a client needs to connect to one listener of a Cluster, in the words of Kafka's settings. */
 export interface ListenerAccess {
@@ -23,6 +24,8 @@ export interface ListenerAccess {
   readonly signsCertificates: boolean;
   /** Certificates as PEM that the client must trust; null without TLS, or where public authorities are enough. */
   readonly authorities: string | null;
+  /** The address inside Kubernetes, whatever the listener's type. Absent if the registry is off. */
+  readonly schemaRegistry?: RegistryAddress;
 }
 
 export interface ListenerAccessOptions {
@@ -68,14 +71,16 @@ export function listenerAccessOf(
   cluster: ClusterResource,
   { listener: name, login, trust }: ListenerAccessOptions,
 ): ListenerAccess | null {
-  const listeners = listenersOf(securedCluster(cluster));
+  const secured = securedCluster(cluster);
+  const listeners = listenersOf(secured);
   const listener = name === undefined ? preferred(listeners, login) : listeners.find((one) => one.name === name);
   const bootstrap = listener === undefined ? null : bootstrapOf(cluster, listener);
   if (listener === undefined || bootstrap === null) return null;
   const { authentication } = listener;
   const hasSasl = authentication !== undefined && mechanismsOf(authentication).length > 0;
   const transport = hasTls(listener) ? "SSL" : "PLAINTEXT";
-  const bundle = dataOf(trust)["ca.crt"] ?? "";
+  const bundle = dataOf(trust)["ca.crt"] || null;
+  const { http } = secured.spec;
   return {
     listener: listener.name,
     bootstrap,
@@ -83,6 +88,9 @@ export function listenerAccessOf(
     mechanisms: passwordMechanismsOf(listener),
     accountAudience: authentication?.serviceAccounts === undefined ? null : accountAudienceOf(cluster),
     signsCertificates: signsFor(listener),
-    authorities: hasTls(listener) && bundle !== "" ? bundle : null,
+    authorities: hasTls(listener) ? bundle : null,
+    ...(http?.schemaRegistry !== undefined && {
+      schemaRegistry: { url: httpApiUrlOf(secured), authorities: http.tls === undefined ? null : bundle },
+    }),
   };
 }

@@ -3,7 +3,7 @@ import { propertiesText } from "#contract/client-properties.ts";
 import { ALLOW_OPEN_VARIABLE, ENFORCED_VARIABLE } from "#contract/mirror.ts";
 import type { KubernetesObject, ObjectMeta } from "../ports/kubernetes.ts";
 import type { MirrorSpec } from "../resources/mirror.ts";
-import { httpApiPortOf, type Listener } from "./broker-json.ts";
+import type { Listener } from "./broker-json.ts";
 import { base64 } from "./certificates.ts";
 import {
   componentAccountOf,
@@ -13,11 +13,11 @@ import {
   componentUserOf,
 } from "./component.ts";
 import { passwordMechanismOf, serviceAddressOf } from "./component-listener.ts";
-import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { hashOf } from "./hash.ts";
 import { CONFIG_HASH_ANNOTATION, namesOf } from "./naming.ts";
 import { protectionOf } from "./protection.ts";
+import { httpApiUrlOf } from "./services.ts";
 import { textIn } from "./user-secret.ts";
 
 const DEFAULT_RESOURCES = { requests: { cpu: "100m", memory: "256Mi" }, limits: { memory: "1Gi" } };
@@ -119,8 +119,6 @@ function optionsOf(desired: DesiredMirror): string[] {
   const registry = spec.schemaRegistry;
   const files = registryFilesOf(desired);
   const own = (key: string): string | undefined => (key in files ? `${OWN_DIRECTORY}/${key}` : undefined);
-  const scheme = cluster.spec.http?.tls === undefined ? "http" : "https";
-  const api = `${namesOf(cluster.metadata.name).http}.${namespaceOf(cluster)}.svc:${httpApiPortOf(cluster)}`;
   const values = {
     "command-config": `${OWN_DIRECTORY}/${PROPERTIES_KEY}`,
     from: spec.source.bootstrapServers.join(),
@@ -132,7 +130,7 @@ function optionsOf(desired: DesiredMirror): string[] {
     "from-registry": registry?.url,
     "from-registry-auth-file": own(REGISTRY_AUTH_KEY),
     "from-registry-ca-file": registry?.url.startsWith("https:") ? own(REGISTRY_CA_KEY) : undefined,
-    "to-registry": registry && `${scheme}://${api}`,
+    "to-registry": registry && httpApiUrlOf(cluster),
   };
   const options = Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : `--${name}=${value}`));
   options.push(...(spec.accept ?? []).map((id) => `--accept=${id}`));

@@ -1,7 +1,7 @@
 import type { KubernetesObject } from "../ports/kubernetes.ts";
 import { HTTP_API_PORT_NAME } from "../resources/http-api.ts";
 import { advertisedPortOf, BROKER_HTTP_PORT, BROKER_HTTP_PORT_NAME } from "../resources/listeners.ts";
-import { type Listener, listenersOf } from "./broker-json.ts";
+import { httpApiPortOf, type Listener, listenersOf } from "./broker-json.ts";
 import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { BALANCER_CLASS_ANNOTATION, BROKER_LABEL, labelsOf, namesOf, ownerOf, selectorOf } from "./naming.ts";
@@ -83,6 +83,12 @@ export const httpServiceOf = (cluster: ClusterResource, port: number): Kubernete
       ],
     },
   });
+
+/** The URL of that Service. `cluster` must have an HTTP API, and the defaults of its security level. */
+export function httpApiUrlOf(cluster: ClusterResource): string {
+  const scheme = cluster.spec.http?.tls === undefined ? "http" : "https";
+  return `${scheme}://${namesOf(cluster.metadata.name).http}.${namespaceOf(cluster)}.svc:${httpApiPortOf(cluster)}`;
+}
 
 /** Whether the listener has its own Services. */
 export const isExternal = ({ type, expose }: Listener): boolean => type !== "internal" || expose !== undefined;

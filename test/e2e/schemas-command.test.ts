@@ -1,4 +1,7 @@
+import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
+import { get } from "node:https";
 import path from "node:path";
 import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
 import type { CommandResult } from "#testing/tidemark.ts";
@@ -58,6 +61,13 @@ function fileWith(name: string, content: string | Buffer): string {
 async function contentOf(registry: RegistryApi): Promise<object> {
   return Object.fromEntries(await readSnapshot(registry, await registry.subjects({ deleted: true })));
 }
+
+test("a User's files are enough to reach the registry", async () => {
+  const mounted = (name: string): string => inSecure(`secrets/checkout-kafka/${name}`);
+  const options = { auth: mounted("basic.auth.user.info"), ca: mounted("ca.crt"), agent: false };
+  const [response] = await once(get(`${mounted("schema.registry.url")}/subjects`, options), "response");
+  expect((response as IncomingMessage).resume().statusCode).toBe(200);
+});
 
 describe("the commands", () => {
   const money = { name: "total", type: "Money" };
