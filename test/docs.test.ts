@@ -60,6 +60,7 @@ const noReasons = new Set([
   "OOMKilled",
   "PodInitializing",
   "PodScheduled",
+  "Create",
 ]);
 
 test("docs/reference/conditions.md explains every reason of a condition or an Event that reconcilers can give", () => {
