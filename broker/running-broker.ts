@@ -489,6 +489,7 @@ export class RunningBroker {
       replicas: () => this.replicas.replicas(),
       space: () => this.context.space.latest,
       copySpace: () => this.replicas.copySpace.sample,
+      tenants: () => this.context.quotas.tenantTraffic.tenants,
       busyMs: () => ports.eventLoopBusyMs?.() ?? 0,
       send: (report) => session.send(report),
     });

@@ -57,6 +57,7 @@ export interface Components {
   readonly backupReports: BackupReports;
   readonly balancer: Balancer;
   readonly previews: Previews;
+  readonly loads: LoadTable;
   readonly loadQueries: LoadQueries;
   readonly tasks: readonly Task[];
 }
@@ -156,7 +157,7 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const previews = new Previews(planner);
   const raises = new ReplicationRaises(ports.clock, { queue, moveOptions, sizes });
   const tasks = [detector, comparison, preferredLeaders, damagedLeaders, reassigner, automaticMoves, balancer, raises];
-  const moves = { balancer, previews, reassigner, automaticMoves, stallMonitor, sizes };
+  const moves = { balancer, previews, reassigner, automaticMoves, stallMonitor, sizes, loads };
   const mirrorReports = new MirrorReports(ports.clock, () => queue.state.topics.values());
   const monitors = [lossChecks, stallMonitor, degradation, demotedReplicas];
   const mirrorAttempts = new AttemptFence(NO_EPOCH);

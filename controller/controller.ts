@@ -241,6 +241,7 @@ export class Controller {
       startedMoves: this.#active?.automaticMoves.startedMoves,
       balancing: () => this.#active?.balancer.status(),
       partitionBytes: (row) => this.#active?.sizes.partition(row)?.sizeBytes,
+      tenantThrottleMs: () => this.#active?.loads.tenantThrottleMs(),
       silenceMs: (broker) => this.#active?.detector.silenceMs(broker) ?? null,
       lacksOauthKeys: (broker) => this.#active?.sessions.lacksOauthKeys(broker) ?? false,
       mirrorLag: (broker) => this.#active?.sessions.mirrorLag(broker),
@@ -265,6 +266,7 @@ export class Controller {
   configureTenancy(tenancy: Tenancy | null): void {
     this.#tenancy = tenancy;
     this.#active?.queue.configureTenancy(tenancy);
+    this.#active?.sessions.publishTotalQuotas();
   }
 
   configureMoves(options: MoveOptions): void {

@@ -28,6 +28,7 @@ export interface Runtime extends Pick<ControllerStanding, "condition" | "reason"
   readonly demotionProgress?: () => ControllerStanding["demotionProgress"];
   readonly startedMoves?: ControllerStanding["startedMoves"];
   readonly partitionBytes?: (row: PartitionRow) => number | undefined;
+  readonly tenantThrottleMs?: () => ReadonlyMap<string, number> | undefined;
   readonly balancing?: () => BalancingStatus | undefined;
   /** Milliseconds since a broker's last sign of life; null without a session. */
   readonly silenceMs: (broker: BrokerId) => number | null;

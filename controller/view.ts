@@ -39,6 +39,8 @@ export interface ControllerView {
   isUp(broker: BrokerId): boolean;
   /** The local size that the partition's leader reported last; 0 without a report. */
   partitionBytes(row: PartitionRow): number;
+  /** By namespace: the recent throttle time of a tenant's clients, in milliseconds per second. Absent: none. */
+  tenantThrottleMs(): ReadonlyMap<string, number>;
   /** What an offline partition waits for. */
   waitOf(row: PartitionRow): ElectionWait;
   reassignments(): readonly Reassignment[];
@@ -64,6 +66,7 @@ export const viewOf = (state: State, runtime: Runtime): ControllerView => ({
   broker: (broker) => state.brokers.get(broker) ?? null,
   isUp: (broker) => state.brokers.get(broker)?.isFenced === false,
   partitionBytes: (row) => runtime.partitionBytes?.(row) ?? 0,
+  tenantThrottleMs: () => runtime.tenantThrottleMs?.() ?? new Map(),
   waitOf: waitsOf(state, runtime.unreadable),
   reassignments: runtime.reassignments,
   stallsOf: (rows) => runtime.stallMonitor?.stallsOf(rows) ?? [],

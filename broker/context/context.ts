@@ -119,7 +119,8 @@ export class BrokerContext {
     this.access = parts.access;
     this.cpuProfiler = parts.cpuProfiler;
     this.keepsFirstUser = parts.keepsFirstUser ?? false;
-    this.quotas = new ClientQuotas(parts.clock, () => parts.image.quotas, parts.stateMemory.pools.quota_usage);
+    const { image, stateMemory } = parts;
+    this.quotas = new ClientQuotas(parts.clock, () => image.quotas, stateMemory.pools.quota_usage, image);
     this.slices = new TimeSlices(parts.clock);
     const { heapLimitBytes = DEFAULT_HEAP_BYTES, relieveMemory, slabs } = parts;
     this.memory = new RequestMemory(heapLimitBytes, relieveMemory && (() => this.slices.defer(relieveMemory)), slabs);

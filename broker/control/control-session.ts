@@ -409,6 +409,9 @@ export class ControlSession {
       case "clusterEvent":
         if (this.isRegistered) this.events.add(message.event);
         return;
+      case "totalQuotasChanged":
+        if (this.isRegistered) this.#image.applyTotalQuotas(message.rules);
+        return;
       case "controllerHeartbeat":
         this.#cannotCommit = message.cannotCommit === true;
         if (!this.#isCurrent(message.version))
@@ -475,6 +478,7 @@ export class ControlSession {
     this.#warnAtMs = null;
     this.#absenceMs = 0;
     this.#failures = 0;
+    this.#image.applyTotalQuotas(message.totalQuotas);
     this.#apply(update);
     this.#sendHeartbeat();
     this.#handlers.onRegistered(message);

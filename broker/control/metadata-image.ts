@@ -17,6 +17,7 @@ import type {
   TopicRow,
 } from "#contract/rows.ts";
 import { defaultsOf } from "#contract/sync-default.ts";
+import type { TotalQuotaRules } from "#contract/total-quotas.ts";
 import { coordinatingBrokerOf } from "#contract/coordinating-broker.ts";
 
 /** What brings an image to another version. `catchUp`: see `Registered.since`. */
@@ -69,6 +70,7 @@ export class MetadataImage {
   #restore: RestoreRow | null = null;
   #promotions: Promotions = NO_PROMOTIONS;
   #healsByDefault: boolean | null = null;
+  #totalQuotas: TotalQuotaRules | undefined;
 
   /** Newest version applied; null before the first snapshot. */
   get version(): MetadataVersion | null {
@@ -172,6 +174,15 @@ export class MetadataImage {
   /** How much clients may do. The same map as long as no quota has changed. */
   get quotas(): Quotas {
     return this.#quotas ?? NO_QUOTAS;
+  }
+
+  /** Not among the rows, and not stored. The same object as long as the rules have not changed. */
+  get totalQuotas(): TotalQuotaRules | undefined {
+    return this.#totalQuotas;
+  }
+
+  applyTotalQuotas(rules: TotalQuotaRules | undefined): void {
+    if (JSON.stringify(rules) !== JSON.stringify(this.#totalQuotas)) this.#totalQuotas = rules;
   }
 
   /** Settings of single groups. */

@@ -150,6 +150,17 @@ const clusterEvent = object({
   changes: list(object({ topic: text, effect: text, partitions: list(whole(0)) })),
 });
 
+const byteRate = optional(Number.isFinite);
+const totalQuotaRules = object({
+  namespace: text,
+  limits: list(
+    object({
+      namespaces: optional(list(text)),
+      totalQuotas: object({ producer_byte_rate: byteRate, consumer_byte_rate: byteRate }),
+    }),
+  ),
+});
+
 const messages: ChecksByTag<ToBroker, "type"> = {
   registered: object({
     clusterId: text,
@@ -160,6 +171,7 @@ const messages: ChecksByTag<ToBroker, "type"> = {
     writer: text,
     since: metadataVersion,
     snapshot: metadataRows,
+    totalQuotas: optional(totalQuotaRules),
   }),
   snapshot: object({ version: metadataVersion, rows: metadataRows }),
   refused: object({ code: text, reason: text, controller: nullable(controllerAddress) }),
@@ -180,6 +192,7 @@ const messages: ChecksByTag<ToBroker, "type"> = {
   }),
   queryMetadata: object({}),
   queryLoad: object({}),
+  totalQuotasChanged: object({ rules: optional(totalQuotaRules) }),
   flushBackup: object({ call: whole(0) }),
   handOver: object({
     ...partitionName,

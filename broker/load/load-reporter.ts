@@ -5,8 +5,10 @@ import {
   LOAD_REPORT_PARTITIONS_MAX,
   type LoadReport,
   type PartitionSample,
+  type TenantThrottleSample,
 } from "#contract/load.ts";
 import type { Space } from "../quotas/disk-space.ts";
+import type { TenantFlows } from "../quotas/tenant-traffic.ts";
 import type { Replica } from "../replication/replica.ts";
 import { bytesBetween } from "../storage/bytes-between.ts";
 
@@ -21,6 +23,8 @@ export interface LoadSources {
   replicas(): Iterable<MeasuredReplica>;
   space(): Space | null;
   copySpace?(): CopySpaceSample | undefined;
+  /** By namespace. */
+  tenants?(): ReadonlyMap<string, TenantFlows>;
   /** See `BrokerPorts.eventLoopBusyMs`. */
   busyMs(): number;
   send(report: LoadReport): void;
@@ -61,6 +65,7 @@ export class LoadReporter {
   readonly #clock: Clock;
   readonly #sources: LoadSources;
   #reported = new WeakMap<MeasuredReplica, Reported>();
+  readonly #reportedThrottleMs = new WeakMap<TenantFlows, number>();
   #previous: { readonly atMs: number; readonly busyMs: number } | null = null;
 
   constructor(clock: Clock, sources: LoadSources) {
@@ -101,7 +106,19 @@ export class LoadReporter {
     const free = this.#sources.copySpace?.();
     // A broker that is short of space deletes the local segments that are in the object store.
     const copySpace = free && { ...free, availableBytes: free.availableBytes + Math.max(0, uploadedBytes) };
-    this.#sources.send({ ...message(), broker: { ...totals, busyMs, disk, ...(copySpace && { copySpace }) } });
+    const tenantThrottles = this.#tenantThrottles();
+    const optional = { ...(copySpace && { copySpace }), ...(tenantThrottles.length > 0 && { tenantThrottles }) };
+    this.#sources.send({ ...message(), broker: { ...totals, busyMs, disk, ...optional } });
+  }
+
+  #tenantThrottles(): TenantThrottleSample[] {
+    return [...(this.#sources.tenants?.() ?? [])].flatMap(([namespace, flows]) => {
+      const totalMs = flows.producer_byte_rate.throttleMs + flows.consumer_byte_rate.throttleMs;
+      const sinceMs = Math.round(totalMs - (this.#reportedThrottleMs.get(flows) ?? 0));
+      this.#reportedThrottleMs.set(flows, totalMs);
+      // The controller ends the session at an unsafe integer, which clients that ignore a tiny quota could cause.
+      return sinceMs === 0 ? [] : [{ namespace, throttleMs: Math.min(sinceMs, Number.MAX_SAFE_INTEGER) }];
+    });
   }
 
   /** Adds the replica to `totals`. Null if the report omits the partition. */

@@ -2,15 +2,16 @@ import type { Clock } from "#base/clock.ts";
 import type { Metrics } from "#base/metrics.ts";
 import { type QuotaEntity, type QuotaKey, quotaEntityKey, type Quotas } from "#contract/quotas.ts";
 import type { StatePool } from "../client-state/state-pool.ts";
-import { type Rate, Usages } from "./usages.ts";
+import { type TenantSource, TenantTraffic } from "./tenant-traffic.ts";
+import { BYTE_RATE_BURST_SECONDS, type Rate, Usages } from "./usages.ts";
 
 /** Quotas of users and client ids. */
 export type ClientQuotaKey = Exclude<QuotaKey, "connection_creation_rate">;
 
 /** How much clients may use at once after a pause. Source: Kafka's 11 samples of a second, one of them unfinished. */
 const burstSeconds: { readonly [K in ClientQuotaKey]: number } = {
-  producer_byte_rate: 10,
-  consumer_byte_rate: 10,
+  producer_byte_rate: BYTE_RATE_BURST_SECONDS,
+  consumer_byte_rate: BYTE_RATE_BURST_SECONDS,
   request_percentage: 10,
   controller_mutation_rate: 11,
 };
@@ -41,15 +42,19 @@ interface Throttled {
   seconds: number;
 }
 
+const WITHOUT_TENANTS: TenantSource = { security: null, totalQuotas: undefined };
+
 /** How much clients may do, and what they have used on this broker. */
 export class ClientQuotas {
   readonly usages: Usages;
+  readonly tenantTraffic: TenantTraffic;
   readonly #quotas: () => Quotas;
   readonly #throttled = new Map<ThrottleReason, Throttled>();
 
   /** @param quotas  as the controller has told them last. */
-  constructor(clock: Clock, quotas: () => Quotas, memory?: StatePool) {
+  constructor(clock: Clock, quotas: () => Quotas, memory?: StatePool, tenants: TenantSource = WITHOUT_TENANTS) {
     this.usages = new Usages(clock, memory);
+    this.tenantTraffic = new TenantTraffic(clock, tenants);
     this.#quotas = quotas;
   }
 
@@ -58,9 +63,9 @@ export class ClientQuotas {
     return this.#quotas();
   }
 
-  /** Nobody has a quota. */
+  /** No client has a quota, and no user belongs to a tenant. */
   get isOff(): boolean {
-    return this.#quotas().size === 0;
+    return this.#quotas().size === 0 && this.tenantTraffic.tenants.size === 0;
   }
 
   /** Of each quota the most specific one that names the client counts, alone. NO_LIMITS when none does. */
@@ -104,6 +109,7 @@ export class ClientQuotas {
       "Total time for which clients were throttled, by quota.",
       read("seconds"),
     );
+    this.tenantTraffic.addMetrics(metrics);
   }
 }
 

@@ -8,6 +8,7 @@ export class RequestQuotaCharge {
   readonly #meter: Meter;
   #throttleMs = 0;
   #isTimed = false;
+  #isOverFetchQuota = false;
 
   constructor(meter: Meter) {
     this.#meter = meter;
@@ -18,6 +19,11 @@ export class RequestQuotaCharge {
     return Math.min(THROTTLE_MS_MAX, Math.ceil(this.#throttleMs));
   }
 
+  /** See `Meter.hasOwnQuota`. */
+  get hasOwnQuota(): boolean {
+    return this.#meter.hasOwnQuota;
+  }
+
   /** The client sent so many bytes in a produce request. */
   produced(bytes: number): void {
     this.#raise(this.#meter.charge("producer_byte_rate", bytes));
@@ -26,12 +32,15 @@ export class RequestQuotaCharge {
   /** Bytes of records that the answer may have. When it may have none, the client has to wait. */
   bytesToFetch(): number {
     const bytes = this.#meter.portion("consumer_byte_rate");
+    this.#isOverFetchQuota = bytes === 0;
     if (bytes === 0) this.#raise(Math.max(1, this.#meter.tellWait("consumer_byte_rate")));
     return bytes;
   }
 
   /** The answer has so many bytes of records. */
   fetched(bytes: number): void {
+    // The metrics already have the throttle time of this response.
+    if (bytes === 0 && this.#isOverFetchQuota) return;
     this.#raise(this.#meter.charge("consumer_byte_rate", bytes));
   }
 

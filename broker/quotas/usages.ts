@@ -9,6 +9,15 @@ export interface Rate {
   readonly burstSeconds: number;
 }
 
+/** Source: Kafka's 11 samples of a second, one of them unfinished. */
+export const BYTE_RATE_BURST_SECONDS = 10;
+
+/**
+ * What one response may have, 0 while the client has to wait. At least a second's worth, so that a client that always
+ * wants more is served once a second, and not in tiny responses.
+ */
+export const portionOf = (left: number, { perSecond }: Rate): number => (left <= -1 ? 0 : Math.max(left, perSecond));
+
 /** So many are kept before those that have nothing left to give back are looked for. */
 const KEPT_MIN = 1000;
 /** At the memory limit they are looked for this often. */

@@ -24,7 +24,7 @@ export class ConnectionIdentity {
   readonly #certified: string;
   readonly #broker: BrokerContext;
   #client: Client | null = null;
-  /** The client's quota usage. Null until the first request that arrives while quotas exist. */
+  /** The client's quota usage. Null until the first request that arrives while quotas or tenants exist. */
   #meter: Meter | null = null;
 
   constructor(client: ConnectionClient, remote: string, broker: BrokerContext) {

@@ -1,4 +1,5 @@
 import type { Clock } from "#base/clock.ts";
+import type { TotalQuotaRules } from "#contract/total-quotas.ts";
 import type { ClientQuotas } from "../quotas/client-quotas.ts";
 import type { Deadline, Deadlines } from "../replication/deadlines.ts";
 
@@ -20,6 +21,7 @@ export class ConnectionThrottle {
   readonly #onEnd: () => void;
   #untilMs = 0;
   #rows: ClientQuotas["rows"] | null = null;
+  #totalQuotas: TotalQuotaRules | undefined;
   #deadline: Deadline | null = null;
 
   constructor(parts: ThrottleParts, onEnd: () => void) {
@@ -36,6 +38,7 @@ export class ConnectionThrottle {
     const { clock, quotas } = this.#parts;
     this.#untilMs = Math.max(this.#untilMs, clock.monotonic() + throttleMs);
     this.#rows = quotas.rows;
+    this.#totalQuotas = quotas.tenantTraffic.rules;
     if (this.#deadline === null) this.#wait();
   }
 
@@ -48,7 +51,7 @@ export class ConnectionThrottle {
   #wait(): void {
     const { clock, deadlines, quotas } = this.#parts;
     const leftMs = this.#untilMs - clock.monotonic();
-    if (leftMs > 0 && quotas.rows === this.#rows) {
+    if (leftMs > 0 && quotas.rows === this.#rows && quotas.tenantTraffic.rules === this.#totalQuotas) {
       this.#deadline = deadlines.after(Math.min(leftMs, LOOK_MS), () => this.#wait());
       return;
     }

@@ -23,6 +23,7 @@ import type { LoadReport, QueryLoad } from "./load.ts";
 import type { WaitingDeadLetters } from "./dead-letters.ts";
 import type { MirrorLagSummary } from "./mirror-lag.ts";
 import type { BrokerStore, TieringReport } from "./tiering.ts";
+import type { TotalQuotaRules, TotalQuotasChanged } from "./total-quotas.ts";
 import type { SetAsideSummary } from "./set-aside.ts";
 import type { CopyProgress } from "./copy-progress.ts";
 import type { WaitReport } from "./wait-report.ts";
@@ -238,6 +239,8 @@ export interface Registered {
    */
   readonly since: MetadataVersion;
   readonly snapshot: MetadataRows;
+  /** Absent: no namespace is a tenant, or the controller is of release 0.7.0. */
+  readonly totalQuotas?: TotalQuotaRules | undefined;
 }
 
 /** All rows of a recent version. The broker acts on none of them before `Registered` has brought them up to date. */
@@ -333,6 +336,7 @@ export type ToBroker =
   | QueryLogEnds
   | QueryMetadata
   | QueryLoad
+  | TotalQuotasChanged
   | FlushBackup
   | HandOver
   | HandOverVoid

@@ -25,6 +25,12 @@ export interface CopySpaceSample {
   readonly isPaused: boolean;
 }
 
+/** The throttle time that byte-rate quotas have imposed on a tenant's clients since the previous report. */
+export interface TenantThrottleSample {
+  readonly namespace: string;
+  readonly throttleMs: number;
+}
+
 /** See `BrokerLoad`. The traffic and the event loop's busy time are amounts since the previous report. */
 export interface BrokerSample {
   readonly sizeBytes: number;
@@ -34,6 +40,8 @@ export interface BrokerSample {
   readonly busyMs: number;
   /** Absent if the disk's size is unknown. */
   readonly copySpace?: CopySpaceSample | undefined;
+  /** Absent if no tenant was throttled. */
+  readonly tenantThrottles?: readonly TenantThrottleSample[];
 }
 
 export interface LoadReport {

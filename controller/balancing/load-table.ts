@@ -1,5 +1,6 @@
 import type { Clock } from "#base/clock.ts";
 import type { BrokerId, TopicId } from "#base/ids.ts";
+import { addCount } from "#base/maps.ts";
 import type { BalancingOptions, BrokerLoad } from "#contract/balancing.ts";
 import type { PartitionName } from "#contract/control.ts";
 import type { BrokerSample, CopySpaceSample, LoadReport, Loads, PartitionLoad } from "#contract/load.ts";
@@ -9,6 +10,9 @@ const WINDOW_MS_MIN = 2000;
 const WINDOW_MS_MAX = 300_000;
 /** Rates are exponential moving averages. With this many time constants, the window has 86 % of the weight. */
 const TIME_CONSTANTS_PER_WINDOW = 2;
+
+/** A tenant's average throttle time is forgotten below this value. */
+const THROTTLE_MS_PER_SECOND_MIN = 0.001;
 
 /** The time over which rates are averaged. It fits into the cool-down, so a plan sees the last plan's effect. */
 export const windowMsOf = ({ cooldownMs }: BalancingOptions): number =>
@@ -34,6 +38,8 @@ interface PartitionEntry extends Averages {
 interface BrokerEntry extends Averages {
   sample: BrokerSample;
   busyMsPerSecond: number;
+  /** By namespace. */
+  readonly throttleMsPerSecond: ReadonlyMap<string, number>;
   /** The weight of all samples of this session, 0 to 1. */
   weight: number;
   readonly sinceMs: number;
@@ -99,6 +105,19 @@ export class LoadTable implements Loads {
     return this.#brokers.get(broker)?.sample.copySpace ?? unguarded;
   }
 
+  /** See `ControllerView.tenantThrottleMs`. It is the sum over all clients and brokers, so it can exceed 1000. */
+  tenantThrottleMs(): ReadonlyMap<string, number> {
+    const { brokers } = this.#links.state();
+    const sums = new Map<string, number>();
+    for (const [broker, { throttleMsPerSecond, weight }] of this.#brokers) {
+      if (brokers.get(broker)?.isFenced !== false) continue;
+      for (const [namespace, average] of throttleMsPerSecond) addCount(sums, namespace, average / weight);
+    }
+    return new Map(
+      Array.from(sums, ([namespace, sum]) => [namespace, Math.round(sum)] as const).filter(([, sum]) => sum > 0),
+    );
+  }
+
   /** Whether the reports of the broker's current session cover a whole window. */
   hasFullWindow(broker: BrokerId): boolean {
     const entry = this.#brokers.get(broker);
@@ -154,8 +173,12 @@ export class LoadTable implements Loads {
     const before = this.#brokers.get(broker);
     const decay = this.#decay(periodMs);
     const perUnit = this.#perUnit(periodMs);
+    const throttles = new Map<string, number>();
+    for (const [namespace, average] of before?.throttleMsPerSecond ?? []) throttles.set(namespace, average * decay);
+    for (const one of sample.tenantThrottles ?? []) addCount(throttles, one.namespace, one.throttleMs * perUnit);
     this.#brokers.set(broker, {
       sample,
+      throttleMsPerSecond: new Map(throttles.entries().filter(([, average]) => average >= THROTTLE_MS_PER_SECOND_MIN)),
       bytesIn: (before?.bytesIn ?? 0) * decay + sample.bytesIn * perUnit,
       bytesOut: (before?.bytesOut ?? 0) * decay + sample.bytesOut * perUnit,
       busyMsPerSecond: (before?.busyMsPerSecond ?? 0) * decay + sample.busyMs * perUnit,

@@ -15,6 +15,7 @@ import type { WaitingDeadLetters } from "#contract/dead-letters.ts";
 import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
 import type { DiskShortage, MetadataVersion } from "#contract/rows.ts";
 import type { BrokerStore } from "#contract/tiering.ts";
+import { totalQuotaRulesOf } from "#contract/total-quotas.ts";
 import { isSameSummary, type SetAsideSummary } from "#contract/set-aside.ts";
 import type { ByteStream } from "#ports/network.ts";
 import type { BackupReports } from "../backup/backup-reports.ts";
@@ -117,6 +118,12 @@ export class BrokerSessions {
   /** Tells every broker of a commit. */
   publish(delta: Delta, changes: readonly Change[]): void {
     this.#options.feed.publish(delta, changes, this.#sessions.values());
+  }
+
+  /** Sends the tenants' total quotas to every broker, after a change of the tenancy. */
+  publishTotalQuotas(): void {
+    const rules = totalQuotaRulesOf(this.#options.queue.state.tenancy);
+    for (const session of this.#sessions.values()) session.send({ type: "totalQuotasChanged", rules });
   }
 
   registered(): Iterable<Session> {
@@ -335,6 +342,7 @@ export class BrokerSessions {
       brokerEpoch: answer.brokerEpoch,
       sessionTimeoutMs,
       version: state.version,
+      totalQuotas: totalQuotaRulesOf(state.tenancy),
     } as const;
     feed.welcome(session, registered, { state, told: registration });
     this.#logger.info("broker registered", { broker, incarnation, brokerEpoch: answer.brokerEpoch });

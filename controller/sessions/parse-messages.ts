@@ -346,6 +346,7 @@ const messages: ChecksByTag<ToController, "type"> = {
         bytesOut: whole(0),
         busyMs: whole(0),
         copySpace: optional(object({ availableBytes: whole(0), isPaused: flag })),
+        tenantThrottles: optional(list(object({ namespace: text, throttleMs: whole(0) }))),
       }),
     ),
   }),

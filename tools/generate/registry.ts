@@ -12,6 +12,7 @@ import { type BrokerId, FIRST_OFFSET, NO_TOPIC_ID, type TimestampMs } from "#bas
 import { silent } from "#base/logging.ts";
 import { MetricFamily, Metrics } from "#base/metrics.ts";
 import { NO_QUOTAS } from "#contract/quotas.ts";
+import type { UserRow } from "#contract/users.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import { StateMemory } from "../../broker/client-state/state-memory.ts";
 import { addFetchSessionMetrics } from "../../broker/fetch-sessions/fetch-sessions.ts";
@@ -98,7 +99,9 @@ function brokerMetrics(): Metrics {
   addCleanerMetrics(metrics, new CleanerFigures());
   addGroupMetrics(metrics, () => [{ group: "shop", topic: "orders", records: 1 }]);
   addTransactionMetrics(metrics, { partitions: [], timedOutCount: 0, nowMs: () => 0 });
-  const quotas = new ClientQuotas(nodeClock, () => NO_QUOTAS);
+  const user = { name: "", verifiers: {}, owner: { namespace: "billing" } } as UserRow;
+  const tenants = { security: { users: new Map([["", user]]) }, totalQuotas: { namespace: "shop", limits: [] } };
+  const quotas = new ClientQuotas(nodeClock, () => NO_QUOTAS, undefined, tenants);
   quotas.note("producer_byte_rate", 1);
   quotas.addMetrics(metrics);
   new RequestMemory(DEFAULT_HEAP_BYTES).addMetrics(metrics);

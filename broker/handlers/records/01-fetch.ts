@@ -84,7 +84,7 @@ const READ_COMMITTED = 1;
 
 /** A request quota would miss the time of a delayed poll, and brokers fetch for many HTTP clients on one connection. */
 const mayModerate = ({ sharesWithProducer, quotaCharge, listener }: Call<FetchResponse>): boolean =>
-  sharesWithProducer !== true && quotaCharge === null && listener !== NO_LISTENER;
+  sharesWithProducer !== true && quotaCharge?.hasOwnQuota !== true && listener !== NO_LISTENER;
 
 /** One fetch request in flight. It polls its partitions, and again those that change while it waits. */
 class FetchOperation implements PartitionOwner, SessionUser, FullFetch, ReadBudget {

@@ -202,6 +202,7 @@ const TO_BROKER: Readonly<Record<ToBroker["type"], readonly object[]>> = {
   queryLogEnds: [{ query: 1, partitions: [partition] }],
   queryMetadata: [{}],
   queryLoad: [{}],
+  totalQuotasChanged: [{ rules: { namespace: "log", limits: [{ totalQuotas: { producer_byte_rate: 1000 } }] } }],
   flushBackup: [{ call: 1 }],
   handOver: [handOver, { ...handOver, ultimatum: { remainingMs: 5000, alternatives: [2] } }],
   handOverVoid: [{ ...partition, attempt: 1 }],
