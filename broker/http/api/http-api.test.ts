@@ -8,6 +8,7 @@ import { settle } from "#base/testing/fake-clock.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { Peers } from "../../peers/peers.ts";
 import type { FakeReplica } from "../../testing/fake-replica.ts";
+import { addTenantUser } from "../../testing/tenant-users.ts";
 import { brokerRow, idOf, TestBroker } from "../../testing/test-broker.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import { HttpApi } from "./http-api.ts";
@@ -569,6 +570,17 @@ describe("a client over its quota", () => {
     await settle();
     expect(client.text).not.toContain("bbb");
     await world.until(() => client.text.includes("bbb"), 100);
+  });
+
+  test("cannot evade its tenant's quota with short reads", async () => {
+    addTenantUser(world.broker, "ANONYMOUS", { consumer_byte_rate: 1000 });
+    world.append("a".repeat(15_000));
+    const first = world.open("/topics/orders/records?format=text&limit=1");
+    await world.until(() => first.text.length >= 15_000);
+    const startMs = world.broker.clock.monotonic();
+    const second = world.open("/topics/orders/records?format=text&limit=1");
+    await world.until(() => second.text.includes("aaa"), 100);
+    expect(world.broker.clock.monotonic() - startMs).toBeGreaterThan(4000);
   });
 });
 

@@ -118,6 +118,8 @@ export class Reader {
     response.flushHeaders();
     this.#write(style.opening(place));
     for (const truncation of this.#plan.truncations) this.#reportTruncation(truncation);
+    // Otherwise a client could evade its quota with many short reads.
+    if (this.#plan.meter.waitMs("consumer_byte_rate") > 0) this.#rest();
   }
 
   /** Called every few seconds: keeps an idle connection open, closes a stalled one, and commits. */
@@ -208,8 +210,9 @@ export class Reader {
     this.#parts.metrics.recordsOut.add(count);
     this.#parts.metrics.bytesOut.add(bytes.length);
     this.#write(bytes);
+    const throttleMs = this.#plan.meter.charge("consumer_byte_rate", bytes.length);
     if (this.#isFinished()) this.#finish();
-    else if (this.#plan.meter.charge("consumer_byte_rate", bytes.length) > 0 && !this.#isResting) this.#rest();
+    else if (throttleMs > 0 && !this.#isResting) this.#rest();
   }
 
   /** Delivery to the client is paused. */
