@@ -450,6 +450,10 @@ bench-synced: setup ## Measure synced topics on limited volumes, optionally besi
 bench-healing: setup ## Measure produce latency while the replicas of a dead broker are re-created
 	@$(NODE) bench/main.ts healing $(ARGS)
 
+.PHONY: bench-tenants
+bench-tenants: setup ## Measure a tenant's produce latency while another tenant floods the cluster
+	@$(NODE) bench/main.ts tenants $(ARGS)
+
 .PHONY: bench-planner
 bench-planner: setup ## Measure the balance and speed of replica plans in a minute (ARGS="scaling speed" selects parts)
 	@$(NODE) bench/main.ts planner $(ARGS)

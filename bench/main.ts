@@ -59,6 +59,11 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: "Measure produce latency while a dead broker's replicas are re-created",
     usage: "[--rounds 3] [--megabytes 300] [--unpaced] [--port 0]",
   },
+  tenants: {
+    program: "bench/tenants/main.ts",
+    summary: "Measure a tenant's produce latency while another tenant floods the cluster",
+    usage: "[--rounds 3] [--seconds 10] [--quota 5000000]",
+  },
   planner: {
     program: "bench/planner/main.ts",
     summary: "Measure the balance and speed of replica plans",

@@ -350,6 +350,11 @@ const around: readonly Layer[] = [
     may: ["common", "controller/machine", `${harness}/measurement`],
     hint: "the planner is measured as a pure function, without a cluster",
   },
+  {
+    path: "bench/tenants",
+    may: ["bench", "common", "cli/local", "controller/controller", harness],
+    hint: "`tidemark up` has no tenants, so this benchmark configures its controller as the operator would",
+  },
   { path: "examples", may: [base], hint: "an example uses the system as its users do" },
 ];
 

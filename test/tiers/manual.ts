@@ -34,6 +34,7 @@ export const manualTargets: Readonly<Record<string, readonly string[]>> = {
     "bench-sizing",
     "bench-start",
     "bench-synced",
+    "bench-tenants",
     "bench-tiering",
   ],
 };
