@@ -43,11 +43,11 @@ class FakeController implements Network {
     this.stream?.write(encodeLine(message));
   }
 
-  register(controllerEpoch: number, sequence: number): void {
+  register(controllerEpoch: number, sequence: number, more: object = {}): void {
     const version = { controllerEpoch, sequence };
     const shared = { clusterId: "c1", controllerEpoch, brokerEpoch: 7, sessionTimeoutMs: 4000 };
     this.say({ type: "snapshot", version, rows: none });
-    this.say({ type: "registered", ...shared, version, writer: "w", since: version, snapshot: none });
+    this.say({ type: "registered", ...shared, version, writer: "w", since: version, snapshot: none, ...more });
   }
 }
 
@@ -93,6 +93,23 @@ describe("control session", () => {
       brokerEpoch: 7,
       applied: { controllerEpoch: 1, sequence: 5 },
     });
+  });
+
+  test("has the total quotas of its latest controller, which sends none if it is of 0.7.0", async () => {
+    const { clock, network, image } = open();
+    const rulesOf = (rate: number) => ({ namespace: "log", limits: [{ totalQuotas: { producer_byte_rate: rate } }] });
+    await settle();
+    network.register(1, 5, { totalQuotas: rulesOf(1) });
+    await settle();
+    expect(image.totalQuotas).toEqual(rulesOf(1));
+    network.say({ type: "totalQuotasChanged", rules: rulesOf(2) });
+    await settle();
+    network.stream?.destroy();
+    await clock.advance(100);
+    expect(image.totalQuotas).toEqual(rulesOf(2));
+    network.register(2, 6);
+    await settle();
+    expect(image.totalQuotas).toBeUndefined();
   });
 
   test("keeps cluster events across sessions", async () => {

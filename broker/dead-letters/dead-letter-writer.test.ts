@@ -13,6 +13,7 @@ import { HEADERS_MAX, recordsOf } from "#protocol/records/record-batch-records.t
 import { RecordBatchWriter } from "#protocol/records/record-batch-writer.ts";
 import { acknowledgeTypes } from "../groups/share/delivery/share-partition-state.ts";
 import { Meter } from "../quotas/meter.ts";
+import { addTenantUser } from "../testing/tenant-users.ts";
 import { idOf } from "../testing/test-broker.ts";
 import { KEY, LetterScene, OPT_IN } from "./testing/letter-scene.ts";
 
@@ -392,6 +393,15 @@ describe("the permissions of the principal who named the topic", () => {
       scene.broker.apply({ quotas: [{ entity: { user: "ann" }, values: { producer_byte_rate: 1_000_000 } }] });
       await scene.pass(RETRIES_MS);
       expect([scene.offsets.length, scene.waiting]).toEqual([101, []]);
+    });
+
+    test("and the total quota of its tenant", async () => {
+      scene.broker.apply({ quotas: [{ entity: { user: "ann" }, values: {} }] });
+      addTenantUser(scene.broker, "ann", { producer_byte_rate: 100 });
+      await scene.reject(Array.from({ length: 100 }, () => "v"));
+      await scene.reject(["next"]);
+      await scene.pass(RETRIES_MS);
+      expect([scene.offsets.length, scene.waiting]).toEqual([200, ["QuotaExceeded 1"]]);
     });
 
     test("which the principal's producers cannot keep from the letters for ever", async () => {

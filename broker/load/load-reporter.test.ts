@@ -1,6 +1,8 @@
 import { expect, test } from "@jest/globals";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import { LOAD_REPORT_PARTITIONS_MAX, type LoadReport } from "#contract/load.ts";
+import { TenantTraffic } from "../quotas/tenant-traffic.ts";
+import { userRowIn } from "../testing/tenant-users.ts";
 import { LoadReporter, type MeasuredReplica } from "./load-reporter.ts";
 
 const replicaOf = (partition: number, different: object = {}): MeasuredReplica =>
@@ -13,7 +15,12 @@ const replicaOf = (partition: number, different: object = {}): MeasuredReplica =
 function reporting(replicas: readonly MeasuredReplica[]) {
   const clock = new FakeClock();
   const sent: LoadReport[] = [];
+  const { tenants } = new TenantTraffic(clock, {
+    security: { users: new Map([["app", userRowIn("billing", "app")]]) },
+    totalQuotas: { namespace: "log", limits: [] },
+  });
   const reporter = new LoadReporter(clock, {
+    tenants: () => tenants,
     replicas: () => replicas,
     space: () => ({ sizeBytes: 1000, freeBytes: 300 }),
     copySpace: () => ({ availableBytes: 200, isPaused: false }),
@@ -24,7 +31,7 @@ function reporting(replicas: readonly MeasuredReplica[]) {
     reporter.report();
     return sent.splice(0);
   };
-  return { clock, reporter, report };
+  return { clock, reporter, report, tenants };
 }
 
 test("a report has the traffic since the previous report, and omits idle and followed partitions", async () => {
@@ -39,6 +46,16 @@ test("a report has the traffic since the previous report, and omits idle and fol
   expect(report()).toMatchObject([{ topics: [] }]);
   Object.assign(replicas[2], { isLeading: true });
   expect(report()).toMatchObject([{ topics: [{ partitions: [[2, 100, 100, 0, 0]] }] }]);
+});
+
+test("a report has each tenant's throttle time since the previous report", () => {
+  const { report, tenants } = reporting([]);
+  const flows = tenants.get("billing")!;
+  const throttles = (): unknown => report()[0]!.broker!.tenantThrottles;
+  flows.producer_byte_rate.throttleMs += 100.4;
+  expect(throttles()).toEqual([{ namespace: "billing", throttleMs: 100 }]);
+  flows.consumer_byte_rate.throttleMs += 20;
+  expect([throttles(), throttles()]).toEqual([[{ namespace: "billing", throttleMs: 20 }], undefined]);
 });
 
 test("a new session gets all partitions, in bounded messages", () => {

@@ -4,6 +4,7 @@ import { settle } from "#base/testing/fake-clock.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import type { QuotaRow } from "#contract/quotas.ts";
 import { handler } from "../handlers/handler.ts";
+import { addTenantUser } from "../testing/tenant-users.ts";
 import { brokerRow, idOf, TestBroker } from "../testing/test-broker.ts";
 import { TestClient } from "../testing/test-client.ts";
 import { produce } from "#protocol/apis/00-produce.ts";
@@ -54,6 +55,34 @@ async function read(client: TestClient, from: Offset, session = { id: 0, epoch: 
 
 const versionsOf = (client: TestClient) =>
   client.request(apiVersions, 3, { clientSoftwareName: "t", clientSoftwareVersion: "1" });
+
+describe("a client of a tenant over its total quota", () => {
+  test("stays throttled when the tenant adds a user, and continues when the quota is removed", async () => {
+    const broker = new TestBroker();
+    broker.addTopic({ name: "t", id: 1 });
+    addTenantUser(broker, "ANONYMOUS", { producer_byte_rate: 1000 });
+    const client = broker.connect();
+    expect(await send(client, 100_000)).toBeGreaterThan(90_000);
+    const next = send(client, 100_000);
+    addTenantUser(broker, "another", { producer_byte_rate: 1000 });
+    await broker.clock.advance(5000);
+    expect(client.openCount).toBe(1);
+    broker.image.applyTotalQuotas(undefined);
+    await broker.clock.advance(2000);
+    expect(await next).toBe(0);
+  });
+
+  test("gets empty fetch responses", async () => {
+    const broker = new TestBroker();
+    const [replica] = broker.addTopic({ name: "t", id: 1 });
+    addTenantUser(broker, "ANONYMOUS", { consumer_byte_rate: 1000 });
+    await send(broker.connect(), 20_000);
+    replica!.commit();
+    expect((await read(broker.connect(), 0 as Offset)).bytes).toBeGreaterThan(20_000);
+    const second = await read(broker.connect(), 0 as Offset);
+    expect([second.bytes, second.throttleTimeMs > 10_000]).toEqual([0, true]);
+  });
+});
 
 describe("a producer over its quota", () => {
   test("is answered at once with the time to wait, and not read from for so long", async () => {

@@ -9,7 +9,11 @@ import { limitsIn, type Tenancy } from "./tenancy.ts";
 
 /** What brokers need of `Tenancy`. */
 export interface TotalQuotaRules extends Pick<Tenancy, "namespace"> {
-  readonly limits: readonly Pick<Tenancy["limits"][number], "namespaces" | "totalQuotas">[];
+  readonly limits: readonly {
+    /** Absent: every tenant. */
+    readonly namespaces?: readonly string[] | undefined;
+    readonly totalQuotas: Pick<QuotaValues, "producer_byte_rate" | "consumer_byte_rate">;
+  }[];
 }
 
 /** Replaces the rules of `Registered`. */

@@ -142,6 +142,7 @@ export function viewWith(
     broker: (broker) => status.brokers.find(({ id }) => id === broker) ?? null,
     isUp: (broker) => status.brokers.some(({ id, isFenced }) => id === broker && !isFenced),
     partitionBytes: () => 0,
+    tenantThrottleMs: () => new Map(),
     waitOf: (row) => {
       const { waitingFor = [], waitReason = "EligibleReplicaDown" } = partitions.find((one) => one === row) ?? {};
       return { brokers: waitingFor, reason: waitReason };
