@@ -1,5 +1,4 @@
 import type { Clock } from "#base/clock.ts";
-import type { TotalQuotaRules } from "#contract/total-quotas.ts";
 import type { ClientQuotas } from "../quotas/client-quotas.ts";
 import type { Deadline, Deadlines } from "../replication/deadlines.ts";
 
@@ -21,7 +20,7 @@ export class ConnectionThrottle {
   readonly #onEnd: () => void;
   #untilMs = 0;
   #rows: ClientQuotas["rows"] | null = null;
-  #totalQuotas: TotalQuotaRules | undefined;
+  #totalQuotas: ClientQuotas["tenantTraffic"]["rules"];
   #deadline: Deadline | null = null;
 
   constructor(parts: ThrottleParts, onEnd: () => void) {

@@ -22,7 +22,7 @@ test("brokers get the total quotas when they register and after each change, wit
   expect(cluster.metadata.state.version).toEqual(version);
 });
 
-test("the controller sums a tenant's throttle time over the live brokers, and forgets it after it has ended", async () => {
+test("the controller sums a tenant's throttle time over the live brokers, and forgets it later", async () => {
   const cluster = new TestCluster({ tenancy: tenancyWith() });
   await cluster.start(3);
   let tenantThrottles = [{ namespace: "billing", throttleMs: 1000 }];
