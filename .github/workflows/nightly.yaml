@@ -39,6 +39,7 @@ jobs:
           - packaging
           - kubernetes-faults
           - kubernetes-security
+          - kubernetes-tenants
           - kubernetes-data
           - kubernetes-volumes
     steps:

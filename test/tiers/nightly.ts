@@ -149,7 +149,8 @@ const fixedParts: readonly Suite[] = [
   },
   { name: "dockerfile", needs: ["debootstrap", "ip", "iptables"], steps: [{ target: "test-dockerfile" }] },
   kubernetes("kubernetes-faults", "3 4 6 9 10 11 12 13 15 16 17 18 19 20 21 22 23 26 29 60 63"),
-  kubernetes("kubernetes-security", "32 33 34 36 41 43 44 45 53 54 62 64 66", ["kcat"]),
+  kubernetes("kubernetes-security", "32 33 34 36 43 44 45 53 54 62 64 66", ["kcat"]),
+  kubernetes("kubernetes-tenants", "41 67 68"),
   kubernetes("kubernetes-data", "25 27 37 40 42 46 48 49 51 52 55 59"),
   kubernetes("kubernetes-volumes", "56 57 58 61"),
 ];

@@ -57,7 +57,7 @@ export class Checker {
   }
 }
 
-const securityOf = ({ ca, ...user }: Credentials): Security => ({
+export const securityOf = ({ ca, ...user }: Credentials): Security => ({
   tls: { ca },
   sasl: { mechanism: "SCRAM-SHA-256", ...user },
 });

@@ -60,7 +60,7 @@ export class Context {
   readonly cluster: Place;
   readonly operatorNamespace: string;
   readonly release: string;
-  readonly #hostsFile: string;
+  readonly hostsFile: string;
   readonly #written: Written[] = [];
   /** In names of topics: two runs on one Cluster must not meet in one. */
   readonly #run = Date.now().toString(36);
@@ -72,7 +72,7 @@ export class Context {
     this.cluster = options.cluster;
     this.operatorNamespace = options.operatorNamespace;
     this.release = options.release;
-    this.#hostsFile = options.hostsFile;
+    this.hostsFile = options.hostsFile;
   }
 
   /** `host:port` of the Service through which a Cluster's clients begin. */
@@ -179,7 +179,7 @@ export class Context {
     const target = { bootstrap: await this.bootstrap(), topic, partitions: PARTITIONS };
     await this.whole(topic);
     const isJava = client === "java" && (await hasJava());
-    const load = await (isJava ? Load.start(target, (to) => javaLanes(to, this.#hostsFile)) : Load.start(target));
+    const load = await (isJava ? Load.start(target, (to) => javaLanes(to, this.hostsFile)) : Load.start(target));
     let told: string;
     let figures: LoadFigures;
     try {

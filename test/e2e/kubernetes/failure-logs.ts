@@ -30,7 +30,7 @@ export async function saveFailureLogs(kube: Kube, { id, error, started }: Failur
   await Promise.all([
     save("error.txt", Promise.resolve(inspect(error))),
     save("objects.txt", get("nodes,pods,services,persistentvolumeclaims", "--output=wide")),
-    save("resources.yaml", get(`clusters.${GROUP},topics.${GROUP},users.${GROUP}`, "--output=yaml")),
+    save("resources.yaml", get(`clusters.${GROUP},topics.${GROUP},users.${GROUP},schemas.${GROUP}`, "--output=yaml")),
     save("events.txt", get("events", "--sort-by=.metadata.creationTimestamp")),
   ]);
   const nodes = await runningNodes();

@@ -28,7 +28,13 @@ export interface Resource {
   readonly status?: { readonly conditions?: readonly Condition[] } & Readonly<Record<string, unknown>>;
 }
 
-const plurals = { Cluster: "clusters", Topic: "topics", User: "users", MetadataShard: "metadatashards" } as const;
+const plurals = {
+  Cluster: "clusters",
+  Topic: "topics",
+  User: "users",
+  Schema: "schemas",
+  MetadataShard: "metadatashards",
+} as const;
 export type Kind = keyof typeof plurals;
 
 export interface Place {
