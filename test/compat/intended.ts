@@ -73,6 +73,16 @@ export const corrected: readonly Corrected[] = [
     test: "operator/reconcilers/user/user-plan.test.ts",
   },
   {
+    title: "A tenant without `topicPrefixes` creates only topics under `NAMESPACE.` and `dlq.NAMESPACE.`",
+    reason: "A tenant could claim any unused name, and read what others later wrote there.",
+    test: "operator/reconcilers/user/topic-grants.test.ts",
+  },
+  {
+    title: "A tenant's limits also apply to its Kafka clients",
+    reason: "One Create ACL voided the partition limit.",
+    test: "controller/machine/tenant-checks.test.ts",
+  },
+  {
     title: "The Deny ACLs of a tenant's User always apply",
     reason: "A User got access that its own Deny excluded.",
     test: "operator/reconcilers/user/user-plan.test.ts",
