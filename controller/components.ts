@@ -30,6 +30,7 @@ import { LossChecks } from "./recovery/loss-checks.ts";
 import { BrokerSessions } from "./sessions/broker-sessions.ts";
 import { FailureDetector, type LostBroker } from "./sessions/failure-detector.ts";
 import type { MetadataFeed } from "./sessions/metadata-feed.ts";
+import { StorageBudgets } from "./tenants/storage-budgets.ts";
 import { EventFeed } from "./timeline/event-feed.ts";
 
 /** Runs for as long as the controller is active. */
@@ -59,6 +60,7 @@ export interface Components {
   readonly previews: Previews;
   readonly loads: LoadTable;
   readonly loadQueries: LoadQueries;
+  readonly budgets: StorageBudgets;
   readonly tasks: readonly Task[];
 }
 
@@ -160,6 +162,7 @@ export function createComponents(ports: ControllerPorts, host: ComponentHost): C
   const moves = { balancer, previews, reassigner, automaticMoves, stallMonitor, sizes, loads };
   const mirrorReports = new MirrorReports(ports.clock, () => queue.state.topics.values());
   const monitors = [lossChecks, stallMonitor, degradation, demotedReplicas];
-  const mirrorAttempts = new AttemptFence(NO_EPOCH);
-  return { ...shared, ...moves, sessions, mirrorReports, mirrorAttempts, tasks: [...tasks, ...monitors] };
+  const mirrors = { mirrorReports, mirrorAttempts: new AttemptFence(NO_EPOCH) };
+  const budgets = new StorageBudgets(ports, { queue, loads });
+  return { ...shared, ...moves, ...mirrors, sessions, budgets, tasks: [...tasks, ...monitors] };
 }

@@ -242,6 +242,7 @@ export class Controller {
       balancing: () => this.#active?.balancer.status(),
       partitionBytes: (row) => this.#active?.sizes.partition(row)?.sizeBytes,
       tenantThrottleMs: () => this.#active?.loads.tenantThrottleMs(),
+      loads: this.#active?.loads,
       silenceMs: (broker) => this.#active?.detector.silenceMs(broker) ?? null,
       lacksOauthKeys: (broker) => this.#active?.sessions.lacksOauthKeys(broker) ?? false,
       mirrorLag: (broker) => this.#active?.sessions.mirrorLag(broker),
@@ -460,7 +461,8 @@ export class Controller {
     const heartbeat = { type: "controllerHeartbeat", version, ...(cannotCommit && { cannotCommit }) };
     active.sessions.broadcast(encodeLine(heartbeat));
     active.events.flush();
-    active.loadQueries.tick();
+    active.budgets.tick();
+    active.loadQueries.tick({ isBudgetNear: active.budgets.isNear });
     active.balancer.tick();
   }
 

@@ -5,6 +5,7 @@ import type { Reassignment } from "#contract/admin-calls.ts";
 import type { BackupStatuses, ControllerStanding, ControllerStatus } from "#contract/controller-status.ts";
 import type { HealingStatus } from "#contract/healing.ts";
 import type { WaitingDeadLetters } from "#contract/dead-letters.ts";
+import type { Loads } from "#contract/load.ts";
 import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
 import { withShownFailure } from "#contract/mirror.ts";
 import { removedBrokersOf } from "#contract/replica-standing.ts";
@@ -29,6 +30,7 @@ export interface Runtime extends Pick<ControllerStanding, "condition" | "reason"
   readonly startedMoves?: ControllerStanding["startedMoves"];
   readonly partitionBytes?: (row: PartitionRow) => number | undefined;
   readonly tenantThrottleMs?: () => ReadonlyMap<string, number> | undefined;
+  readonly loads?: Pick<Loads, "partition"> | undefined;
   readonly balancing?: () => BalancingStatus | undefined;
   /** Milliseconds since a broker's last sign of life; null without a session. */
   readonly silenceMs: (broker: BrokerId) => number | null;

@@ -8,6 +8,7 @@ import type { Quotas } from "#contract/quotas.ts";
 import type { BrokerRow, PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Security } from "#contract/security.ts";
 import type { StalledMoves } from "#contract/stalled-moves.ts";
+import type { TenantStorage } from "#contract/tenant-storage.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
 import { waitsOf } from "./machine/offline-partitions.ts";
 import {
@@ -20,6 +21,7 @@ import {
 } from "./machine/state.ts";
 import { tieringStatusOf } from "./machine/tiering/tiering-status.ts";
 import { type Runtime, standingOf } from "./status.ts";
+import { tenantStorageOf } from "./tenants/tenant-loads.ts";
 
 /** How the process that hosts a controller reads what is committed. It is valid until the next commit. */
 export interface ControllerView {
@@ -48,6 +50,8 @@ export interface ControllerView {
   stallsOf(rows: readonly PartitionRow[]): readonly StalledMoves[];
   /** Costs by the number of topics and of tiered partitions. Null: see `ControllerStatus.tiering`. */
   tiering(): TieringStatus | null;
+  /** By namespace, for every tenant that has topics. Costs by the number of topics and of tenants' partitions. */
+  tenantStorage(): ReadonlyMap<string, TenantStorage>;
   mirrorReport(): CombinedReport;
   readonly security: Security;
   readonly quotas: Quotas;
@@ -71,6 +75,7 @@ export const viewOf = (state: State, runtime: Runtime): ControllerView => ({
   reassignments: runtime.reassignments,
   stallsOf: (rows) => runtime.stallMonitor?.stallsOf(rows) ?? [],
   tiering: () => tieringStatusOf(state),
+  tenantStorage: () => tenantStorageOf(state, runtime.loads ?? { partition: () => null }),
   mirrorReport: () => runtime.mirrorReports?.describe() ?? NO_REPORT,
   security: state.security,
   quotas: state.quotas,

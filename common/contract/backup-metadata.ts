@@ -7,7 +7,7 @@ import type { BrokerConfigRow, TopicRow } from "./rows.ts";
 import type { SecurityRows } from "./security.ts";
 
 export interface BackedUpTopic
-  extends Omit<TopicRow, "tiering" | "restore" | "isRetentionPaused" | "cappedReplication"> {
+  extends Omit<TopicRow, "tiering" | "restore" | "isRetentionPaused" | "cappedReplication" | "budget"> {
   readonly replicationFactor: number;
   readonly isTiered: boolean;
 }

@@ -20,6 +20,7 @@ import { acceptedIds } from "./mirror-report-requests.ts";
 import { MIRROR_STATES } from "./mirror.ts";
 import { quotaRowShape } from "./quotas.ts";
 import type { PartitionRow, RequiredRowField } from "./rows.ts";
+import { STORAGE_VERDICTS } from "./tenant-storage.ts";
 import { scramMechanismNames } from "./users.ts";
 
 /* The shapes of the rows in rows.ts, for rows that come from another process, a file or an object of Kubernetes. */
@@ -139,6 +140,7 @@ export const topicRow = object({
   tiering: optional(topicTiering),
   restore: optional(topicRestore),
   isRetentionPaused: mark,
+  budget: optional(object({ verdict: oneOf(...STORAGE_VERDICTS), segmentBytes: whole(1) })),
   cappedReplication: optional(object({ wanted: whole(1), reached: whole(1), minIsr: optional(text) })),
 });
 export const backedUpTopic = object({

@@ -23,6 +23,7 @@ import type { RestoreRow } from "./restore.ts";
 import type { GroupConfigRow } from "./group-settings.ts";
 import type { QuotaRow } from "./quotas.ts";
 import type { SecurityRows } from "./security.ts";
+import type { TopicBudget } from "./tenant-storage.ts";
 import type { BrokerStore, TopicTiering } from "./tiering.ts";
 
 /**
@@ -137,6 +138,8 @@ export interface TopicRow {
   readonly madeIn?: string;
   /** Absent: none. They end when the owner's namespace loses the topic. */
   readonly shares?: TopicShares;
+  /** Absent: the topic counts against no storage budget. */
+  readonly budget?: TopicBudget;
   /** Absent: the topic has never been tiered. */
   readonly tiering?: TopicTiering;
   /** Absent: the topic was not restored, or it has its own copy of all records. */

@@ -4,6 +4,8 @@ import type { LoadReport, QueryLoad } from "#contract/load.ts";
 import type { LoadTable, LoadTableLinks } from "./load-table.ts";
 
 const INTERVAL_MS = 5000;
+/** The interval limits how far a tenant can exceed its storage budget. */
+const NEAR_BUDGET_INTERVAL_MS = 1000;
 const REPORTS_PER_WINDOW_MIN = 4;
 /** Large clusters are queried less often, so that the controller reads at most this many samples per second. */
 const PARTITIONS_PER_SECOND_MAX = 4000;
@@ -64,10 +66,10 @@ export class LoadQueries {
   }
 
   /** Called with every heartbeat of the controller. */
-  tick(): void {
+  tick({ isBudgetNear }: { isBudgetNear: boolean }): void {
     const nowMs = this.#clock.monotonic();
     const intervalMs = Math.max(
-      Math.min(INTERVAL_MS, this.#links.windowMs() / REPORTS_PER_WINDOW_MIN),
+      Math.min(isBudgetNear ? NEAR_BUDGET_INTERVAL_MS : INTERVAL_MS, this.#links.windowMs() / REPORTS_PER_WINDOW_MIN),
       (1000 * this.#links.state().holdings.partitionCount) / PARTITIONS_PER_SECOND_MAX,
     );
     const due = [...this.#queries].filter(([, { atMs, response }]) => response === null && nowMs - atMs >= intervalMs);

@@ -79,6 +79,7 @@ const ASKED: ReadonlySet<Event["kind"]> = new Set([
   "lossDeclarationRequested",
   "storeCheckSkipRequested",
   "storeReported",
+  "storageMeasured",
   "tieringReported",
   "backupReported",
   "historyCopied",

@@ -35,6 +35,7 @@ import { decideReplicationFactorRequested } from "./decide/replication-factor-re
 import { decideRetentionResumeRequested } from "./decide/retention-resume-requested.ts";
 import { decideShutdownPrepared } from "./decide/shutdown-prepared.ts";
 import { decideShutdownStarted } from "./decide/shutdown-started.ts";
+import { decideStorageMeasured } from "./decide/storage-measured.ts";
 import { decideStoreCheckSkipRequested } from "./decide/store-check-skip-requested.ts";
 import { decideStoreReported } from "./decide/store-reported.ts";
 import { decideSyncedReported } from "./decide/synced-reported.ts";
@@ -83,6 +84,8 @@ function decideEvent(state: State, event: Event): Decision {
       return decideSetAsideReported(state, event);
     case "diskShortageReported":
       return decideDiskShortageReported(state, event);
+    case "storageMeasured":
+      return decideStorageMeasured(state, event);
     case "damageReported":
       return decideDamageReported(state, event);
     case "damagedLeaderStuck":

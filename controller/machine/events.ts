@@ -16,6 +16,7 @@ import type { SetAsideSummary } from "#contract/set-aside.ts";
 import type { Move } from "./decision.ts";
 import type { KnownSizes } from "./copy-ledger.ts";
 import type { PlannedMove } from "./planned-moves.ts";
+import type { StorageSample } from "./storage-budget.ts";
 
 type Admin<Kind extends AdminRequest["kind"]> = Extract<AdminRequest, { kind: Kind }>;
 
@@ -160,6 +161,8 @@ export type Event =
   | { readonly kind: "clusterRestoreRequested"; readonly request: Admin<"offerRestore">; readonly start: number }
   | { readonly kind: "topicRestoreRequested"; readonly request: Admin<"restoreTopic">; readonly start: number }
   | { readonly kind: "retentionResumeRequested"; readonly request: Admin<"resumeRetention"> }
+  /** `samples`: by namespace, of the tenants that have a storage budget. */
+  | { readonly kind: "storageMeasured"; readonly samples: ReadonlyMap<string, StorageSample> }
   /** The hand-over from a damaged leader has failed. */
   | { readonly kind: "damagedLeaderStuck"; readonly move: Move }
   | {

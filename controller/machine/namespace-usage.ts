@@ -3,6 +3,9 @@ import { countingNamespaceOf } from "#contract/tenancy.ts";
 
 export interface NamespaceUsage {
   readonly partitionCount: number;
+  /** The numbers of topics with these verdicts of the storage budget. */
+  readonly throttledCount: number;
+  readonly exceededCount: number;
 }
 
 /** By namespace. It is updated with each topic, so that checking a limit reads no other topic. */
@@ -16,9 +19,12 @@ type ChangingUsages = Pick<NamespaceUsages, "get"> & {
 export function countUsage(usages: ChangingUsages, topic: TopicRow | undefined, sign: 1 | -1): void {
   const namespace = topic && countingNamespaceOf(topic);
   if (topic === undefined || namespace === undefined) return;
-  const partitionCount = (usages.get(namespace)?.partitionCount ?? 0) + sign * topic.partitionCount;
+  const before = usages.get(namespace);
+  const partitionCount = (before?.partitionCount ?? 0) + sign * topic.partitionCount;
+  const throttledCount = (before?.throttledCount ?? 0) + (topic.budget?.verdict === "throttled" ? sign : 0);
+  const exceededCount = (before?.exceededCount ?? 0) + (topic.budget?.verdict === "exceeded" ? sign : 0);
   if (partitionCount === 0) usages.delete(namespace);
-  else usages.set(namespace, { partitionCount });
+  else usages.set(namespace, { partitionCount, throttledCount, exceededCount });
 }
 
 export function usagesOf(topics: readonly TopicRow[]): NamespaceUsages {

@@ -60,7 +60,9 @@ describe("the partition limit", () => {
     machine.delete(TEAM, "team.a");
     expect(verdictOf(machine.own("team.foreign", "team"))).toBe(OK);
     const reloaded = stateOf(storedOf(machine.state), machine.state.version, {});
-    expect([[...machine.state.usages], [...reloaded.usages]]).toEqual(Array(2).fill([["team", { partitionCount: 2 }]]));
+    expect([[...machine.state.usages], [...reloaded.usages]]).toEqual(
+      Array(2).fill([["team", { partitionCount: 2, throttledCount: 0, exceededCount: 0 }]]),
+    );
   });
 
   test("binds another tenant that may alter the topic, but not an administrator", () => {

@@ -23,7 +23,7 @@ export function backupMetadataOf(
 }
 
 function backedUpTopic(row: TopicRow, partitions: readonly PartitionRow[]): BackedUpTopic {
-  const { tiering, restore, isRetentionPaused: _, cappedReplication: capped, mirror, ...topic } = row;
+  const { tiering, restore, isRetentionPaused: _, budget: _budget, cappedReplication: capped, mirror, ...topic } = row;
   // A topic that is being checked may have records of its own.
   const mirrored = mirror === undefined || mirror.state === "checking" ? {} : { mirror };
   const replicationFactor = partitions.reduce(

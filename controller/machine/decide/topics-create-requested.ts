@@ -9,7 +9,6 @@ import {
   reservedTopicProblem,
   withFixedConfig,
 } from "#contract/internal-topics.ts";
-import type { TopicRow } from "#contract/rows.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
 import { applyAll, type Draft, draftOf } from "../apply.ts";
 import type { Change } from "../changes.ts";
@@ -20,6 +19,7 @@ import { type Assignments, PartitionMemory } from "../partition-memory.ts";
 import { place } from "../placement.ts";
 import { clusterConfigOf, collisionKey, type State } from "../state.ts";
 import { drainConflict, stayingCount } from "../staying-brokers.ts";
+import { withTenantBudget } from "../storage-budget.ts";
 import { limitProblem } from "../tenant-checks.ts";
 import { withConfiguredTiering } from "../tiering/topic-tiering.ts";
 
@@ -147,7 +147,7 @@ export function create(
   // Groups and transactions have to work during a drain, too. The drain then reports why it cannot complete.
   const conflict = isCoordinatorTopic(topic.name) ? null : drainConflict(draft, placed[0]!.length);
   if (conflict !== null) return { errorCode: kafkaErrors.INVALID_REPLICATION_FACTOR, errorMessage: conflict };
-  const row: TopicRow = { ...unplaced, partitionCount: placed.length };
+  const row = withTenantBudget(draft, { ...unplaced, partitionCount: placed.length });
   const changes = placed.map((replicas, partition) => newPartition(draft, row, { partition, replicas }));
   // Last, so that a creation that is cut off leaves rows which count for nothing.
   changes.push({ kind: "topic", row });

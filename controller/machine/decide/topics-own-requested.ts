@@ -11,6 +11,7 @@ import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { type State, topicLayers } from "../state.ts";
+import { withTenantBudget } from "../storage-budget.ts";
 import { limitProblem } from "../tenant-checks.ts";
 
 type Asked = Extract<AdminRequest, { kind: "ownTopics" }>["topics"][number];
@@ -38,7 +39,7 @@ export function decideTopicsOwnRequested(
         errorMessage: "This server does not host this topic ID.",
       };
     }
-    const row = withOwnership(topic, asked, defaults);
+    const row = withTenantBudget(draft, withOwnership(topic, asked, defaults));
     const isAdopted = countingNamespaceOf(row) !== countingNamespaceOf(topic);
     const adopted = { ...row, config: topic.config };
     const violation = isAdopted ? limitProblem(draft, { namespace: asked.owner?.namespace, topic: adopted }) : null;

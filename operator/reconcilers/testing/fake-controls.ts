@@ -134,6 +134,7 @@ export function viewWith(
     topicCount: topics.length,
     deletionCount: deletions.length,
     tiering: () => standing.tiering ?? null,
+    tenantStorage: () => new Map(),
     topics: () => topics,
     topic: (id) => topics.find((row) => row.topicId === id) ?? null,
     topicNamed: (name) => topics.find((row) => row.name === name) ?? null,
