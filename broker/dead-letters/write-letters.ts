@@ -1,6 +1,7 @@
 import type { TopicRow } from "#contract/rows.ts";
 import type { BrokerContext } from "../context/context.ts";
 import type { DeadLetterSource } from "../groups/share/delivery/dead-letter-queue.ts";
+import { budgetWaitMs, chargeBudget, isLimitedByBudget, isOverBudget } from "../quotas/storage-budget.ts";
 import { Author, type Throttles } from "./author.ts";
 import { copyContents } from "./copy-contents.ts";
 import { createDestination, findDestination, type Obstacle } from "./destination.ts";
@@ -42,6 +43,8 @@ export async function writeLetters(
   if ("cause" in topic)
     return topic.cause === "TopicMissing" ? ((await createDestination(broker, name, author)) ?? 0) : topic;
   if (author.isThrottled) return { cause: "QuotaExceeded" };
+  const isHeld = isOverBudget(topic) || (isLimitedByBudget(topic) && budgetWaitMs(broker.quotas, topic) > 0);
+  if (isHeld) return { cause: "StorageBudget" };
   const copies = shareDeadLetterCopyEnable && author.may("READ", sourceTopic);
   return writeBatch(broker, {
     author,
@@ -74,6 +77,7 @@ async function writeBatch(broker: BrokerContext, attempt: Attempt): Promise<numb
   if (obstacle === null) {
     source.archive(letters.ranges);
     author.onProduced(records.length);
+    if (isLimitedByBudget(topic)) chargeBudget(broker.quotas, topic, records.length);
     return letters.count;
   }
   // The topic's `compression.type` can enlarge a batch of incompressible records.

@@ -2,6 +2,7 @@ import { type ConfigMap, effectiveTopicConfig, type TopicConfig } from "#contrac
 import { withFixedConfig } from "#contract/internal-topics.ts";
 import type { MetadataRows, TopicRow } from "#contract/rows.ts";
 import type { EffectiveConfig } from "../context/effective-config.ts";
+import { isLimitedByBudget } from "../quotas/storage-budget.ts";
 import type { LogConfig } from "../storage/log-config.ts";
 
 /** Stands for a topic that the metadata does not know (yet): nothing is set on it. */
@@ -17,8 +18,14 @@ function withTiering(config: TopicConfig, { tiering }: TopicRow): LogConfig {
   return { ...config, tiering: { localRetentionMs, localRetentionBytes, isCopyDisabled, ...lag } };
 }
 
+function withBudget(config: LogConfig, topic: TopicRow): LogConfig {
+  if (topic.budget === undefined) return config;
+  const segmentBytes = Math.min(config.segmentBytes, topic.budget.segmentBytes);
+  return { ...config, segmentBytes, ...(isLimitedByBudget(topic) && { isRetentionUrgent: true }) };
+}
+
 function withRow(config: TopicConfig, topic: TopicRow): LogConfig {
-  const ofLog = withTiering(config, topic);
+  const ofLog = withBudget(withTiering(config, topic), topic);
   return topic.isRetentionPaused ? { ...ofLog, retentionMs: -1, retentionBytes: -1, keepsTombstones: true } : ofLog;
 }
 
@@ -50,7 +57,7 @@ export function earlierLogConfigs(
   return (topic) => {
     const row = ofTopics.get(topic) ?? UNKNOWN_TOPIC;
     const own = withFixedConfig(topic, row.config);
-    const key = JSON.stringify([own, row.tiering?.isEnabled, row.isRetentionPaused]);
+    const key = JSON.stringify([own, row.tiering?.isEnabled, row.isRetentionPaused, row.budget]);
     const config = known.get(key) ?? withRow(effectiveTopicConfig(own, layers), row);
     known.set(key, config);
     return config;

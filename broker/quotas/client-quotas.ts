@@ -34,8 +34,8 @@ export type Limits = { readonly [K in ClientQuotaKey]?: Limit };
 
 export const NO_LIMITS: Limits = {};
 
-/** Why a client was told to wait; `disk_space` is no quota: the broker's disk is nearly full. */
-export type ThrottleReason = QuotaKey | "disk_space";
+/** Why a client was told to wait: a quota, a nearly full disk, or a tenant's nearly used storage budget. */
+export type ThrottleReason = QuotaKey | "disk_space" | "storage_budget";
 
 interface Throttled {
   count: number;

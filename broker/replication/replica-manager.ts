@@ -336,7 +336,10 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   #configure(): void {
     for (const replica of this.#table.all()) {
       const config = this.#options.logConfig(replica.topic);
-      if (config !== replica.config) replica.configure(config);
+      if (config !== replica.config) {
+        replica.configure(config);
+        if (config.isRetentionUrgent) this.#upkeep.hurryRetention();
+      }
       replica.onTopicRow();
     }
   }

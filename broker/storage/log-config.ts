@@ -38,6 +38,8 @@ export interface LogConfig {
   readonly deleteRetentionMs: number;
   /** Retention is paused after a restore: compaction removes no tombstone or marker, however old. */
   readonly keepsTombstones?: true | undefined;
+  /** The topic's tenant is near its storage budget or above it, so retention is checked often. */
+  readonly isRetentionUrgent?: true | undefined;
   /** `retention.ms`; −1 = for ever. */
   readonly retentionMs: number;
   /** `retention.bytes`; −1 = without bound. */

@@ -10,6 +10,7 @@ export const deadLetterCauses = {
   TopicMirrored: "the topic is mirrored; promote it, or name another topic",
   TopicUnavailable: "the topic's partition is offline or below min ISR, or its leader does not respond",
   DiskFull: "a disk of the topic's replicas is full or has failed",
+  StorageBudget: "the topic's namespace is near its storage budget, or above it; free space, or raise maxStorage",
   WriteNotAuthorized:
     `the principal who set ${DEAD_LETTER_TOPIC_KEY} may not write to the topic; ` + "grant Write, or set the key again",
   CreateNotAuthorized: `the principal who set ${DEAD_LETTER_TOPIC_KEY} may not create the topic; create it`,

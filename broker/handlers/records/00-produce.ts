@@ -30,6 +30,7 @@ import {
   validateInThread,
 } from "#protocol/records/record-batch-validation.ts";
 import type { BrokerContext } from "../../context/context.ts";
+import { BUDGET_FAULT, isLimitedByBudget, isOverBudget } from "../../quotas/storage-budget.ts";
 import { type Call, handler } from "../handler.ts";
 import {
   findLeader,
@@ -40,7 +41,7 @@ import {
   topicByName,
   topicByNameFor,
 } from "../shared/leaders.ts";
-import { diskRejection, retained, SHARED_BYTES_MAX } from "./append-limits.ts";
+import { diskRejection, isAdmittedByBudget, retained, SHARED_BYTES_MAX } from "./append-limits.ts";
 import { ProduceTransaction, transactionalIdOf, writerOf } from "./produce-transaction.ts";
 import type { HostedReplica } from "../../replication/hosted-replica.ts";
 import { storedCompression } from "./stored-compression.ts";
@@ -67,7 +68,7 @@ import { storedCompression } from "./stored-compression.ts";
  * record there: if an earlier record of the batch has a later timestamp, a search by time may miss it.
  *
  * While a disk of the partition's in-sync replicas is nearly full, producers are throttled, then rejected with
- * KAFKA_STORAGE_ERROR, which clients retry.
+ * KAFKA_STORAGE_ERROR, which clients retry. A tenant's storage budget does the same, but admits batches of tombstones.
  *
  * A transactional batch that would begin a transaction in its partition is appended only after the transaction
  * coordinator has verified that the partition is in the transaction: otherwise the transaction would hang there
@@ -286,7 +287,7 @@ class ProduceOperation {
     const { records, answer } = of;
     const config = this.#broker.topicConfig(topic);
     const batch = records ?? NO_BYTES;
-    const limits = this.#limitsOf(config);
+    const limits = this.#limitsOf(topic, config);
     const incoming = { topic, replica, batch, config, limits, answer };
     let verdict = validateBatch(batch, limits);
     if (verdict === UNCHECKED && !this.#broker.slices.isUsedUp) verdict = this.#validateInline(incoming);
@@ -298,6 +299,9 @@ class ProduceOperation {
     const { topic, batch, config, answer } = incoming;
     if (!this.#validate(batch, fault, answer)) return;
     if (!this.#broker.space.isEnough && !this.#fits(topic, batch, answer)) return;
+    if (isLimitedByBudget(topic) && !isAdmittedByBudget(this.#broker, this.#call, incoming)) {
+      return this.#setError(BUDGET_FAULT, answer);
+    }
     this.#open++;
     const compression = storedCompression(batch, config);
     if (compression === null) this.#appendFitting(incoming);
@@ -314,11 +318,12 @@ class ProduceOperation {
     return false;
   }
 
-  #limitsOf(config: TopicConfig): BatchLimits {
+  #limitsOf(topic: TopicRow, config: TopicConfig): BatchLimits {
     const hasOwnTime = config.timestampType === "CreateTime";
     return {
       maxBatchBytes: config.maxMessageBytes,
       requiresKeys: config.isCompacted,
+      valueFault: config.isCompacted && isOverBudget(topic) ? BUDGET_FAULT : undefined,
       recordBytesMax: config.recordBytesMax < RECORD_BYTES_MAX ? config.recordBytesMax : undefined,
       timestampMin: hasOwnTime ? this.#nowMs - config.timestampBeforeMaxMs : Number.NEGATIVE_INFINITY,
       timestampMax: hasOwnTime ? this.#nowMs + config.timestampAfterMaxMs : Number.POSITIVE_INFINITY,

@@ -1,8 +1,11 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { PartitionIndex, TopicId } from "#base/ids.ts";
+import type { TopicConfig } from "#contract/config-values.ts";
+import type { TopicRow } from "#contract/rows.ts";
 import type { BrokerContext } from "../../context/context.ts";
+import { acceptsTombstones, chargeBudget, isOverBudget } from "../../quotas/storage-budget.ts";
 import type { Rejection } from "../../replication/replica-answers.ts";
-import type { Call } from "../handler.ts";
+import { type Call, NO_LISTENER } from "../handler.ts";
 
 /** A request up to this size may be a view on the socket's buffer, which the next read overwrites. */
 export const SHARED_BYTES_MAX = 16 * 1024;
@@ -28,4 +31,23 @@ export function diskRejection(
   const state = lacksInodes ? "out of inodes" : "full";
   const errorMessage = `${whose} is nearly ${state}; produce requests are rejected until space is freed`;
   return { kind: "refused", errorCode: kafkaErrors.KAFKA_STORAGE_ERROR, errorMessage };
+}
+
+/**
+ * Whether the storage budget admits a valid batch for a limited topic. Throttles the client if so. Above the budget,
+ * the validation has rejected a compacted topic's batches that have other records than tombstones.
+ */
+export function isAdmittedByBudget(
+  { quotas }: BrokerContext,
+  call: Call<unknown>,
+  { topic, config, batch }: { readonly topic: TopicRow; readonly config: TopicConfig; readonly batch: Uint8Array },
+): boolean {
+  if (isOverBudget(topic)) {
+    if (!config.isCompacted || !acceptsTombstones(quotas, topic)) return false;
+  } else if (call.listener === NO_LISTENER) {
+    // Connections between brokers are never throttled: the sender of HTTP records or dead letters charges them.
+    return true;
+  }
+  call.throttleFor(chargeBudget(quotas, topic, batch.length));
+  return true;
 }

@@ -2,6 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import { type StatePool, unlimitedPool } from "../../client-state/state-pool.ts";
 import type { Scheduler } from "../../tasks/scheduler.ts";
+import type { Task } from "../../tasks/task.ts";
 import type { LogStore } from "../log-store.ts";
 import { ProducerLimit } from "../producers/producer-limit.ts";
 import type { Replica } from "../replica.ts";
@@ -9,6 +10,8 @@ import { isTiered } from "../tiered/remote-states.ts";
 import { applyRetention } from "./retention-round.ts";
 
 const CHECKPOINT_MS = 5000;
+/** Between checks of the logs whose retention is urgent. */
+const URGENT_RETENTION_MS = 5000;
 /** A log without appends for so long gives its memory back. Readers at its end have had the records long before. */
 const REST_MS = 10_000;
 /** A file that nobody used for so long is closed. By then Linux has written its pages, and the sync costs little. */
@@ -44,12 +47,16 @@ export class Upkeep {
   readonly #tasks: Scheduler;
   /** Logs that are to be flushed. */
   readonly #quiet = new Set<Replica>();
+  readonly #retention: Task;
+  /** The next round of retention checks all logs, not only the urgent ones. */
+  #isFullRoundDue = false;
   #isFreeingSpace = false;
 
   constructor(broker: KeptBroker, options: UpkeepOptions) {
     this.#broker = broker;
     this.#options = options;
     this.#tasks = options.tasks.child();
+    this.#retention = this.#addRounds(() => this.#applyRetention());
     this.producerLimit = new ProducerLimit({
       clock: broker.clock,
       logger: broker.logger,
@@ -65,7 +72,10 @@ export class Upkeep {
     this.producerLimit.review();
     this.#repeat(REST_MS, async () => this.producerLimit.review());
     this.#repeat(CHECKPOINT_MS, () => logs.checkpoint([...this.#broker.replicas()]));
-    this.#repeat(retentionCheckMs, () => this.#applyRetention());
+    this.#tasks.every(retentionCheckMs, () => {
+      this.#isFullRoundDue = true;
+      if (!this.#retention.isRunning) this.#retention.wake();
+    });
     this.#repeat(REST_MS, async () => this.#rest());
     this.#repeat(REST_MS, () => this.#flushQuiet());
     this.#repeat(UNUSED_MS, () => logs.closeUnused());
@@ -73,6 +83,11 @@ export class Upkeep {
 
   stop(): void {
     this.#tasks.stop();
+  }
+
+  /** A log's retention has become urgent, or its settings have changed while it is. */
+  hurryRetention(): void {
+    this.#retention.wakeWithin(0);
   }
 
   /** Drops the local segments that are in the object store, without waiting for the next retention round. */
@@ -88,19 +103,28 @@ export class Upkeep {
 
   /** A round is left out while the one before it is still under way. */
   #repeat(periodMs: number, round: () => Promise<void>): void {
-    const task = this.#tasks.add({ step: round, onError: (error) => this.#broker.onStorageFailure(error) });
+    const task = this.#addRounds(round);
     this.#tasks.every(periodMs, () => task.isRunning || task.wake());
   }
 
-  #applyRetention(): Promise<void> {
+  #addRounds(round: () => Promise<void>): Task {
+    return this.#tasks.add({ step: round, onError: (error) => this.#broker.onStorageFailure(error) });
+  }
+
+  async #applyRetention(): Promise<void> {
     const { logs, producerIdExpirationMs } = this.#options;
-    return applyRetention([...this.#broker.replicas()], {
+    const all = [...this.#broker.replicas()];
+    const urgent = all.filter(({ config }) => config.isRetentionUrgent);
+    const replicas = this.#isFullRoundDue ? all : urgent;
+    this.#isFullRoundDue = false;
+    await applyRetention(replicas, {
       clock: this.#broker.clock,
       logs,
       producerIdExpirationMs,
       isStopped: () => this.#tasks.isStopped,
       onProducersExpired: (replica, count) => this.producerLimit.noteExpired(replica, count),
     });
+    if (urgent.length > 0) this.#retention.wakeWithin(URGENT_RETENTION_MS);
   }
 
   #rest(): void {

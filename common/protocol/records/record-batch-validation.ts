@@ -34,6 +34,8 @@ export interface BatchLimits {
   readonly maxBatchBytes: number;
   /** Every record needs a key (`cleanup.policy=compact`). */
   readonly requiresKeys: boolean;
+  /** If set, only tombstones are accepted, and any other record has this fault. It needs `requiresKeys`. */
+  readonly valueFault?: BatchFault | undefined;
   /** Largest decompressed record (`max.decompressed.message.bytes`). Undefined when there is no limit. */
   readonly recordBytesMax?: number | undefined;
   /** Timestamps of records must lie within [timestampMin, timestampMax], milliseconds since 1970. */
@@ -205,6 +207,7 @@ function checkWalked(
   limits: BatchLimits,
 ): BatchFault | undefined | typeof UNNAMED {
   if (wrong !== undefined) return { ...invalid(wrong), records: [{ index: walk.index, message: wrong }] };
+  if (limits.valueFault !== undefined && walk.hasValues) return limits.valueFault;
   if (walk.lengthMax > (limits.recordBytesMax ?? Number.POSITIVE_INFINITY) && compressionOf(bytes, 0) !== 0) {
     return invalid(
       `record of ${walk.lengthMax} bytes after decompression exceeds the limit of ${limits.recordBytesMax} bytes`,

@@ -15,6 +15,8 @@ export class RecordWalk {
   index = 0;
   /** First record without a key; -1 if all have one. */
   keylessIndex = -1;
+  /** False if every record is a tombstone. */
+  hasValues = false;
   /** Length of the longest record. */
   lengthMax = 0;
   /** The greatest timestamp minus the batch's base timestamp. */
@@ -97,7 +99,10 @@ export class RecordWalk {
     const keyLength = this.varint();
     if (keyLength > 0) this.at += keyLength;
     const valueLength = this.varint();
-    if (valueLength > 0) this.at += valueLength;
+    if (valueLength >= 0) {
+      this.at += valueLength;
+      this.hasValues = true;
+    }
     const headers = this.varint();
     if (this.isBroken || this.at > end) return "record is truncated or has a malformed varint";
     if (keyLength < -1 || valueLength < -1 || headers < 0) return "record with a negative length";

@@ -5,6 +5,7 @@ import type { TopicRow } from "#contract/rows.ts";
 import type { BrokerContext } from "../../../context/context.ts";
 import { leaderOf, unlessMoved } from "../../../peers/partition-leader.ts";
 import type { Peers } from "../../../peers/peers.ts";
+import { BUDGET_FAULT, chargeBudget, isLimitedByBudget, isOverBudget } from "../../../quotas/storage-budget.ts";
 import { produce } from "#protocol/apis/00-produce.ts";
 import type { RecordBatchWriter } from "#protocol/records/record-batch-writer.ts";
 import { type ProducerSession, SessionPool } from "./producer-sessions.ts";
@@ -77,6 +78,7 @@ export class Producer {
     );
     await Promise.all(sends);
     await this.#throttleFor(topic, records.sizeBytes);
+    if (isLimitedByBudget(topic)) await this.#throttleForBudget(topic, records.sizeBytes);
     return outcomes;
   }
 
@@ -86,6 +88,12 @@ export class Producer {
     if (space.isEnough) return;
     const replicas = image.partitions(topicId).flatMap(({ isr }) => isr);
     if (space.shortageOf(replicas)?.shortage === "slowed") await sleep(this.#clock, space.charge(bytes));
+  }
+
+  /** Above the budget, the leaders charge the tombstones that they accept, and reject what exceeds their rate. */
+  async #throttleForBudget(topic: TopicRow, bytes: number): Promise<void> {
+    const waitMs = isOverBudget(topic) ? 0 : chargeBudget(this.#broker.quotas, topic, bytes);
+    if (waitMs > 0) await sleep(this.#clock, waitMs);
   }
 
   async #sendInOrder(
@@ -235,6 +243,10 @@ function judged(
   if (SESSION_ERRORS.has(errorCode)) {
     if (!isUnsure) return { kind: "again", why, mayHaveAppended: false, isSessionUnknown: true };
     return { kind: "done", outcome: failed(`${why}; the batch may have been appended`, true) };
+  }
+  // Retries would load the connection that all HTTP clients share, and a verdict lasts longer than they do.
+  if (errorMessage === BUDGET_FAULT.message) {
+    return { kind: "done", outcome: failed(isUnsure ? `${why}; the batch may have been appended` : why, true) };
   }
   if (isRetriableCode(errorCode)) return again(why, !NOTHING_APPENDED.has(errorCode));
   return { kind: "done", outcome: failed(why, false) };
