@@ -15,6 +15,8 @@ export interface ResourceOwner {
    * so that an operator of 0.4.0, which ignores this field, keeps the topic.
    */
   readonly pendingDeletion?: PendingDeletion;
+  /** The Topic has `spec.skipDeletionDelay`. */
+  readonly skipsDeletionDelay?: true;
 }
 
 /** Both are Unix times. */
@@ -36,5 +38,6 @@ export const isSameOwner = (a: ResourceOwner | undefined, b: ResourceOwner | und
   a?.namespace === b?.namespace &&
   a?.name === b?.name &&
   a?.deletionPolicy === b?.deletionPolicy &&
+  a?.skipsDeletionDelay === b?.skipsDeletionDelay &&
   a?.pendingDeletion?.deadlineMs === b?.pendingDeletion?.deadlineMs &&
   a?.lineage === b?.lineage;

@@ -41,6 +41,7 @@ export const resourceOwner = object({
   deletionPolicy: oneOf("Delete", "Retain"),
   lineage: optional(text),
   pendingDeletion: optional(object({ sinceMs: Number.isFinite, deadlineMs: Number.isFinite })),
+  skipsDeletionDelay: mark,
 });
 export const topicOwner = resourceOwner;
 

@@ -7,7 +7,7 @@ import { hashOf } from "../specs/hash.ts";
 /* Which Topic or User owns a topic or user, and whether its absence means that it was deleted (docs/adr/0034). */
 
 interface Owning extends KubernetesObject {
-  readonly spec: { readonly deletionPolicy?: ResourceOwner["deletionPolicy"] };
+  readonly spec: { readonly deletionPolicy?: ResourceOwner["deletionPolicy"]; readonly skipDeletionDelay?: boolean };
 }
 
 /**
@@ -24,6 +24,7 @@ export const ownerOf = ({ metadata, spec }: Owning, lineage: string): ResourceOw
   name: metadata.name,
   uid: metadata.uid ?? "",
   deletionPolicy: spec.deletionPolicy ?? "Delete",
+  ...(spec.skipDeletionDelay === true && { skipsDeletionDelay: true }),
   lineage,
 });
 

@@ -79,6 +79,14 @@ const specSchema = closed(
         "x-tidemark-kubernetes-only": ["Delete"],
       }),
     ),
+    skipDeletionDelay: Type.Optional(
+      Type.Boolean({
+        description:
+          "Whether deleting the Topic deletes its records at once, without the Cluster's spec.topicDeletionDelay. " +
+          "It has no effect with deletionPolicy: Retain.",
+        ...onKubernetes,
+      }),
+    ),
   },
   {
     description: "Desired state of the topic.",

@@ -326,6 +326,7 @@ export const wholeTopic: Value = {
   unmanagedConfig: ["retention.ms"],
   sharedWith: { read: ["a"], write: ["a"] },
   deletionPolicy: "Retain",
+  skipDeletionDelay: true,
 };
 
 export const wholeTopicStatus: Value = {

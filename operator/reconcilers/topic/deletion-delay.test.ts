@@ -68,6 +68,46 @@ test("Events and the status announce the deadline and both remedies, and the top
   expect(eventsOf(world, "TopicDeleted")).toHaveLength(1);
 });
 
+describe("spec.skipDeletionDelay", () => {
+  const remove = async (world: World): Promise<void> => {
+    world.kubernetes.remove({ kind: "Topic", namespace: "team", name: "orders" });
+    await world.pass(5000);
+  };
+
+  test("lets a tenant end the delay from its own namespace, as its Event says", async () => {
+    const world = await pruned();
+    expect(eventsOf(world, "TopicDeletionScheduled")[1]?.message).toContain("spec.skipDeletionDelay");
+    put(world, "team/orders", { skipDeletionDelay: true });
+    await world.pass();
+    expect(rows(world)).toHaveLength(1);
+    await remove(world);
+    expect([rows(world), pendingIn(world)]).toEqual([[], undefined]);
+  });
+
+  test("deletes no topic of another namespace", async () => {
+    const world = await pruned();
+    put(world, "stranger/orders", { skipDeletionDelay: true });
+    await world.pass();
+    world.kubernetes.remove({ kind: "Topic", namespace: "stranger", name: "orders" });
+    await expectDeletionAt(world, deadlineIn(world));
+  });
+
+  test("has no effect with the policy Retain", async () => {
+    const world = await pruned({ spec: { skipDeletionDelay: true, deletionPolicy: "Retain" } });
+    expect([rows(world).length, pendingIn(world)]).toEqual([1, undefined]);
+  });
+
+  test("has no effect once it is removed", async () => {
+    const world = await pruned();
+    for (const spec of [{ skipDeletionDelay: true }, { skipDeletionDelay: false }]) {
+      put(world, "team/orders", spec);
+      await world.pass();
+    }
+    await remove(world);
+    await expectDeletionAt(world, deadlineIn(world));
+  });
+});
+
 describe("by default", () => {
   async function deleted(): Promise<World> {
     const world = new World();

@@ -22,6 +22,11 @@ const remedies = (cluster: ClusterResource, name: string): string =>
   `To keep topic ${name}, apply its Topic again, or another Topic with this spec.topicName. ` +
   `To delete it at once, run \`tidemark topics delete ${deleteArguments(cluster, name)}\`.`;
 
+/** It needs permissions only in the Topic's namespace. */
+export const TENANT_REMEDY =
+  "Without access to the Cluster, apply the Topic again with spec.skipDeletionDelay: true, wait for its condition " +
+  "Reconciled, and delete it.";
+
 export function scheduledEvent(
   cluster: ClusterResource,
   { name, owner, deadlineMs }: { name: string; owner: TopicOwner } & PendingDeletion,
@@ -54,11 +59,13 @@ export function pendingDeletionsFieldOf(
 export function pruneAdvice({ metadata, spec }: TopicResource, cluster: ClusterResource): string | null {
   const { annotations = {}, labels = {} } = metadata;
   const isTracked = "argocd.argoproj.io/tracking-id" in annotations || "argocd.argoproj.io/instance" in labels;
-  if (!isTracked || spec.deletionPolicy === "Retain" || deletionDelayMsOf(cluster) > 0) return null;
+  const isSkipped = spec.skipDeletionDelay === true;
+  if (!isTracked || spec.deletionPolicy === "Retain" || (deletionDelayMsOf(cluster) > 0 && !isSkipped)) return null;
   const options = (annotations["argocd.argoproj.io/sync-options"] ?? "").split(",").map((option) => option.trim());
   if (options.includes("Prune=false") || options.includes("Prune=confirm")) return null;
+  const remedy = isSkipped ? "Remove spec.skipDeletionDelay" : "Raise the Cluster's spec.topicDeletionDelay";
   return (
-    "If Argo CD prunes this Topic, as in a rename, its records are deleted within seconds. Raise the Cluster's " +
-    "spec.topicDeletionDelay, or set this Topic's deletionPolicy: Retain."
+    `If Argo CD prunes this Topic, as in a rename, its records are deleted within seconds. ${remedy}, or set this ` +
+    "Topic's deletionPolicy: Retain."
   );
 }

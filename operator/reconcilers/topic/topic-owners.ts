@@ -14,7 +14,7 @@ import { isAllowed, isOlder } from "../cluster-reference.ts";
 import { isBound, isLive, lineageOf, ownerOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { NOTHING_LEFT, RETRY, type Reconciled } from "../work-queue.ts";
-import { deletionDelayMsOf, scheduledEvent } from "./deletion-delay.ts";
+import { deletionDelayMsOf, scheduledEvent, TENANT_REMEDY } from "./deletion-delay.ts";
 import { areSuccessorsListed, successorsAmong } from "./topic-successors.ts";
 
 /** How often the operator checks an unproven absence, and compares a deadline with the wall clock. */
@@ -153,7 +153,8 @@ export class TopicOwners {
     const isRetained = pending === undefined && owner.deletionPolicy === "Retain";
     if (isRetained || successors.length > 0) return this.#handOver(topic, successors);
     const delayMs = deletionDelayMsOf(cluster);
-    if (pending === undefined && delayMs > 0) return this.#schedule(topic, clock.now());
+    const isDelayed = delayMs > 0 && owner.skipsDeletionDelay !== true;
+    if (pending === undefined && isDelayed) return this.#schedule(topic, clock.now());
     // A successor was deleted again while the API server was asked.
     const isEarly = pending !== undefined && clock.now() < Math.max(pending.deadlineMs, pending.sinceMs + delayMs);
     if (isEarly) return after(CONFIRM_MS);
@@ -196,7 +197,8 @@ export class TopicOwners {
     // A tenant may be unable to read the Cluster and its Events.
     const { namespace, name, uid } = owner;
     if (namespace !== cluster.metadata.namespace) {
-      kubernetes.event({ apiVersion: cluster.apiVersion, kind: "Topic", metadata: { namespace, name, uid } }, event);
+      const about = { apiVersion: cluster.apiVersion, kind: "Topic", metadata: { namespace, name, uid } };
+      kubernetes.event(about, { ...event, message: `${event.message} ${TENANT_REMEDY}` });
     }
     return after(CONFIRM_MS);
   }
