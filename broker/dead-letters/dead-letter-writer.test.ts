@@ -43,6 +43,22 @@ function rejectBatchesAbove(sizeBytes: number): void {
 
 afterEach(() => expect(scene.broker.bugs).toEqual([]));
 
+test("dead letters wait while their topic's tenant is above its storage budget", async () => {
+  begin();
+  scene.addTopic();
+  const judge = (verdict: "exceeded" | "throttled"): void => {
+    const topic = scene.broker.image.topicByName("dlq.g")!;
+    scene.broker.apply({ topics: [{ ...topic, madeIn: "team", budget: { verdict, segmentBytes: 1024 * 1024 } }] });
+  };
+  judge("exceeded");
+  await scene.reject(["a"]);
+  await scene.pass(RETRIES_MS);
+  expect([scene.offsets, scene.waiting]).toEqual([[], ["StorageBudget 1"]]);
+  judge("throttled");
+  await scene.pass(RETRIES_MS);
+  expect([scene.offsets, scene.waiting]).toEqual([[0], []]);
+});
+
 describe("a dead letter", () => {
   test("of a rejected record has Kafka's headers, and no contents by default", async () => {
     begin();

@@ -1,7 +1,8 @@
 import type { TopicRow } from "#contract/rows.ts";
+import { isLimitedByBudget, isOverBudget } from "#contract/tenant-storage.ts";
 import type { BrokerContext } from "../context/context.ts";
 import type { DeadLetterSource } from "../groups/share/delivery/dead-letter-queue.ts";
-import { budgetWaitMs, chargeBudget, isLimitedByBudget, isOverBudget } from "../quotas/storage-budget.ts";
+import { budgetWaitMs, chargeBudget } from "../quotas/storage-budget.ts";
 import { Author, type Throttles } from "./author.ts";
 import { copyContents } from "./copy-contents.ts";
 import { createDestination, findDestination, type Obstacle } from "./destination.ts";

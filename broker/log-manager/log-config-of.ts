@@ -1,8 +1,8 @@
 import { type ConfigMap, effectiveTopicConfig, type TopicConfig } from "#contract/config-values.ts";
 import { withFixedConfig } from "#contract/internal-topics.ts";
 import type { MetadataRows, TopicRow } from "#contract/rows.ts";
+import { isLimitedByBudget } from "#contract/tenant-storage.ts";
 import type { EffectiveConfig } from "../context/effective-config.ts";
-import { isLimitedByBudget } from "../quotas/storage-budget.ts";
 import type { LogConfig } from "../storage/log-config.ts";
 
 /** Stands for a topic that the metadata does not know (yet): nothing is set on it. */

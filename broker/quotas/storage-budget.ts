@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { countingNamespaceOf } from "#contract/tenancy.ts";
-import type { BatchFault } from "#protocol/records/record-batch-validation.ts";
+import { isOverBudget } from "#contract/tenant-storage.ts";
 import type { ClientQuotas } from "./client-quotas.ts";
 import type { Rate } from "./usages.ts";
 
@@ -15,18 +15,13 @@ const RATES: { readonly [Verdict in "throttled" | "exceeded"]: Rate } = {
 /** Clients keep a connection that is throttled for this long. */
 const THROTTLE_MS_MAX = 10_000;
 
-/** Whether the topic's tenant is near its storage budget, or above it. */
-export const isLimitedByBudget = ({ budget }: TopicRow): boolean => budget !== undefined && budget.verdict !== "ok";
-
-export const isOverBudget = ({ budget }: TopicRow): boolean => budget?.verdict === "exceeded";
-
 /** The error of a full disk, which clients retry. */
-export const BUDGET_FAULT: BatchFault = {
+export const BUDGET_FAULT = {
   code: kafkaErrors.KAFKA_STORAGE_ERROR,
   message:
     "the topic's namespace exceeds its storage budget; lower the retention of its topics, delete topics, or ask an " +
     "administrator to raise maxStorage",
-};
+} as const;
 
 function usageOf(topic: TopicRow): [name: string, rate: Rate] {
   const verdict = isOverBudget(topic) ? "exceeded" : "throttled";

@@ -14,9 +14,16 @@ export interface TopicBudget {
   readonly segmentBytes: number;
 }
 
+type Budgeted = { readonly budget?: TopicBudget };
+
+/** Whether the topic's tenant is near its storage budget, or above it. */
+export const isLimitedByBudget = ({ budget }: Budgeted): boolean => budget !== undefined && budget.verdict !== "ok";
+
+export const isOverBudget = ({ budget }: Budgeted): boolean => budget?.verdict === "exceeded";
+
 /** What a tenant's topics use, according to the brokers' last reports. */
 export interface TenantStorage {
-  /** The local bytes of its partitions, times their replication factors. Null: not every partition has been reported. */
+  /** Its partitions' local bytes, times their replication factors. Null: not every partition has been reported. */
   readonly usedBytes: number | null;
   /** From producers. */
   readonly bytesInPerSecond: number;

@@ -15,6 +15,7 @@ import { RECORD_BYTES_MAX, TIMESTAMP_AFTER_MAX_MS } from "#contract/keys/constan
 import type { TopicConfig } from "#contract/config-values.ts";
 import { isInternalTopic, isUserTopic } from "#contract/internal-topics.ts";
 import type { TopicRow } from "#contract/rows.ts";
+import { isLimitedByBudget, isOverBudget } from "#contract/tenant-storage.ts";
 import type { VerificationGuard } from "../../replication/replica-answers.ts";
 import { type ProduceRequest, type ProduceResponse, produce } from "#protocol/apis/00-produce.ts";
 import type { Compression } from "#protocol/records/compression-in-threads.ts";
@@ -30,7 +31,7 @@ import {
   validateInThread,
 } from "#protocol/records/record-batch-validation.ts";
 import type { BrokerContext } from "../../context/context.ts";
-import { BUDGET_FAULT, isLimitedByBudget, isOverBudget } from "../../quotas/storage-budget.ts";
+import { BUDGET_FAULT } from "../../quotas/storage-budget.ts";
 import { type Call, handler } from "../handler.ts";
 import {
   findLeader,

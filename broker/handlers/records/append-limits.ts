@@ -2,8 +2,9 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { PartitionIndex, TopicId } from "#base/ids.ts";
 import type { TopicConfig } from "#contract/config-values.ts";
 import type { TopicRow } from "#contract/rows.ts";
+import { isOverBudget } from "#contract/tenant-storage.ts";
 import type { BrokerContext } from "../../context/context.ts";
-import { acceptsTombstones, chargeBudget, isOverBudget } from "../../quotas/storage-budget.ts";
+import { acceptsTombstones, chargeBudget } from "../../quotas/storage-budget.ts";
 import type { Rejection } from "../../replication/replica-answers.ts";
 import { type Call, NO_LISTENER } from "../handler.ts";
 
