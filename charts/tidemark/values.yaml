@@ -55,6 +55,8 @@ rbac:
   # Allow the operator to read nodes (get, list) and PersistentVolumes (get). Required by
   # spec.storage.replaceLostVolumes and the annotation tidemark.dev/retire-nodes.
   lostVolumes: false
+  # Allow the operator to read namespaces (get, list, watch). Required by spec.allowedNamespaces.selector.
+  namespaces: false
   # Allow the operator to read the public keys of service account tokens. Required by a listener with serviceAccounts,
   # but only if Kubernetes' default binding system:service-account-issuer-discovery was removed.
   serviceAccountKeys: false

@@ -79,8 +79,8 @@ async function brokerPodsOf(api: Api): Promise<V1Pod[]> {
 
 async function topicResourcesOf(api: Api): Promise<TopicResource[]> {
   const { namespace, name } = api.place;
-  const { from, names = [] } = api.resource.spec.allowedNamespaces ?? {};
-  const namespaces = from === "All" ? [null] : [...new Set([namespace, ...names])];
+  const { from, names = [], selector } = api.resource.spec.allowedNamespaces ?? {};
+  const namespaces = from === "All" || selector !== undefined ? [null] : [...new Set([namespace, ...names])];
   const lists = await Promise.all(namespaces.map((one) => list<TopicResource>(api, collectionPath("Topic", one))));
   return lists.flat().filter(({ metadata, spec: { clusterRef } }) => {
     return clusterRef.name === name && (clusterRef.namespace ?? metadata.namespace) === namespace;

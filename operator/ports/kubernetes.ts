@@ -38,7 +38,8 @@ export const kinds = {
   Event: { apiVersion: "v1", plural: "events" },
   PodDisruptionBudget: { apiVersion: "policy/v1", plural: "poddisruptionbudgets" },
   NetworkPolicy: { apiVersion: "networking.k8s.io/v1", plural: "networkpolicies" },
-  /** These two are cluster-scoped. */
+  /** These three are cluster-scoped. */
+  Namespace: { apiVersion: "v1", plural: "namespaces" },
   Node: { apiVersion: "v1", plural: "nodes" },
   PersistentVolume: { apiVersion: "v1", plural: "persistentvolumes" },
   PodMonitor: { apiVersion: "monitoring.coreos.com/v1", plural: "podmonitors" },
@@ -126,6 +127,10 @@ export interface WatchOptions {
   readonly groupLabel?: string;
   /** Called with what came, changed or went. Runs after the cache has it. */
   readonly onChange: (object: KubernetesObject) => void;
+  /** A failed watch is followed by a list. While that list fails, the cache is unsynced and unreadable. */
+  readonly isStrict?: boolean;
+  /** Called when a list succeeds after a failed one, even if no object has changed. */
+  readonly onRecovery?: () => void;
 }
 
 export interface ListOptions {

@@ -8,8 +8,10 @@ import {
   objectNameOf,
   type Unreadable,
 } from "../ports/kubernetes.ts";
+import { clusterIn } from "../specs/custom-resources.ts";
 import { CLUSTER_LABEL, MANAGED_LABELS } from "../specs/naming.ts";
 import { isHeartbeatOnly } from "./heartbeat.ts";
+import { NamespaceSelections, type SelectionListener } from "./namespace-selections.ts";
 
 /** Kinds of objects that a Cluster owns. Each kind has its own watch. */
 const OWNED = [
@@ -27,6 +29,8 @@ export type OwnedKind = (typeof OWNED)[number];
 
 export interface CacheEvents {
   readonly onCluster: (cluster: KubernetesObject) => void;
+  /** The result of a Cluster's namespace selector has changed. `onCluster` follows. */
+  readonly onSelection: SelectionListener;
   readonly onTopic: (topic: KubernetesObject) => void;
   readonly onUser: (user: KubernetesObject) => void;
   /** A User's Secret was created, updated or deleted. */
@@ -43,6 +47,7 @@ export class Caches {
   readonly clusters: Cache;
   readonly topics: Cache;
   readonly users: Cache;
+  readonly selections: NamespaceSelections;
   readonly #owned = new Map<OwnedKind, Cache>();
   readonly #namespaces: readonly string[];
   /** Each Cluster as of its last watch event. */
@@ -52,6 +57,11 @@ export class Caches {
 
   constructor(kubernetes: Kubernetes, namespaces: readonly string[]) {
     this.#namespaces = namespaces.length === 0 ? [""] : namespaces;
+    this.selections = new NamespaceSelections(kubernetes, (name, changed) => {
+      this.#events?.onSelection(name, changed);
+      const cluster = this.clusters.get(name);
+      if (cluster !== null) this.#events?.onCluster(cluster);
+    });
     const onCluster = (cluster: KubernetesObject): void => this.#onCluster(cluster);
     const onTopic = (topic: KubernetesObject): void => this.#events?.onTopic(topic);
     this.clusters = kubernetes.watch({ kind: "Cluster", namespaces, onChange: onCluster });
@@ -75,6 +85,7 @@ export class Caches {
     const key = keyOfObject(cluster);
     const before = this.#seenClusters.get(key);
     const after = this.clusters.get(objectNameOf(cluster));
+    this.selections.track(objectNameOf(cluster), clusterIn(after));
     if (after === null) this.#seenClusters.delete(key);
     else this.#seenClusters.set(key, after);
     if (before === undefined || after === null || !isHeartbeatOnly({ before, after })) this.#events?.onCluster(cluster);
@@ -90,7 +101,7 @@ export class Caches {
     for (const cluster of this.clusters.list()) events.onCluster(cluster);
     for (const topic of this.topics.list()) events.onTopic(topic);
     for (const user of this.users.list()) events.onUser(user);
-    for (const cache of this.all()) cache.refresh();
+    for (const cache of this.#watched()) cache.refresh();
   }
 
   /** Whether Clusters can be read. They are then reconciled, even if other kinds cannot be read. */
@@ -101,7 +112,7 @@ export class Caches {
 
   /** Per kind, the time since the last message from the API server. */
   stalenessMs(): Iterable<readonly [kind: string, stalenessMs: number]> {
-    return this.all().map((cache) => [cache.kind, cache.stalenessMs()]);
+    return this.#watched().map((cache) => [cache.kind, cache.stalenessMs()]);
   }
 
   /** Kinds not yet listed in this namespace: an object that is missing from the cache may still exist. */
@@ -111,7 +122,7 @@ export class Caches {
 
   /** Kinds that cannot be read from the API server, in all namespaces or in this one. */
   unreadable(namespace?: string): readonly Unreadable[] {
-    const all = this.all().flatMap((cache) => cache.unreadable());
+    const all = this.#watched().flatMap((cache) => cache.unreadable());
     return all.filter((one) => namespace === undefined || (one.namespace ?? namespace) === namespace);
   }
 
@@ -121,6 +132,12 @@ export class Caches {
 
   all(): readonly Cache[] {
     return [this.clusters, this.topics, this.users, ...this.#owned.values()];
+  }
+
+  /** Namespaces are not among `all`, because a Cluster is reconciled without them. */
+  #watched(): readonly Cache[] {
+    const { cache } = this.selections;
+    return cache === null ? this.all() : [...this.all(), cache];
   }
 
   get(kind: OwnedKind, name: ObjectName): KubernetesObject | null {
@@ -133,6 +150,6 @@ export class Caches {
   }
 
   stop(): void {
-    for (const cache of this.all()) cache.stop();
+    for (const cache of this.#watched()) cache.stop();
   }
 }

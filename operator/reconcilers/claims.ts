@@ -37,6 +37,10 @@ export class Claims<Resource extends Referring> {
     return [...(this.#claims.get(objectKey(cluster))?.values() ?? [])].flat();
   }
 
+  inNamespaces(cluster: ObjectName, namespaces: ReadonlySet<string>): readonly Resource[] {
+    return this.ofCluster(cluster).filter(({ metadata }) => namespaces.has(metadata.namespace ?? ""));
+  }
+
   /** The namespaces that have a resource of this Cluster. */
   namespacesOf(cluster: ObjectName): readonly string[] {
     return [...(this.#counts.get(objectKey(cluster))?.keys() ?? [])];

@@ -1,4 +1,5 @@
 import { type KubernetesObject, type ObjectName, objectKey, objectNameOf } from "../ports/kubernetes.ts";
+import type { NamespaceSelector } from "../resources/namespace-selector.ts";
 import { unknownFieldIn } from "../resources/unknown-fields.ts";
 import type { ClusterResource } from "../specs/custom-resources.ts";
 
@@ -12,11 +13,63 @@ export const clusterNameOf = ({ metadata, spec }: Referring): ObjectName => ({
   name: spec.clusterRef.name,
 });
 
-export function isAllowed(cluster: ClusterResource, namespace: string): boolean {
+interface SelectionFailure {
+  readonly reason: "NamespacesNotReadable" | "InvalidSelector";
+  readonly advice: string;
+}
+
+export interface NamespaceSelection {
+  /** The namespaces that matched when they were last read. */
+  readonly names: ReadonlySet<string>;
+  /** Why `names` cannot be relied on; null if it can. */
+  readonly failure: SelectionFailure | null;
+}
+
+/** A Cluster as `clusterWithLimits` returns it. Without `selection`, the result of a selector is unknown. */
+export interface ResolvedCluster extends ClusterResource {
+  readonly selection?: NamespaceSelection;
+}
+
+export const UNLISTED: SelectionFailure = {
+  reason: "NamespacesNotReadable",
+  advice: "The namespaces have not been listed yet.",
+};
+
+export const selectorOf = ({ spec: { allowedNamespaces } }: ClusterResource): NamespaceSelector | undefined =>
+  allowedNamespaces?.from === "Names" ? allowedNamespaces.selector : undefined;
+
+/** Whether the Cluster allows the namespace whatever its labels are. */
+function isAllowedBySpec(cluster: ClusterResource, namespace: string): boolean {
   if (namespace === cluster.metadata.namespace) return true;
   const { from = "Same", names = [] } = cluster.spec.allowedNamespaces ?? {};
   return from === "All" || (from === "Names" && names.includes(namespace));
 }
+
+/** Why it is unknown whether the Cluster allows the namespace; null if that is known. */
+export function selectionFailure(cluster: ResolvedCluster, namespace: string): SelectionFailure | null {
+  if (selectorOf(cluster) === undefined || isAllowedBySpec(cluster, namespace)) return null;
+  return cluster.selection === undefined ? UNLISTED : cluster.selection.failure;
+}
+
+/** False also while the answer is unknown. To take anything from a namespace, ask `mayBeAllowed`. */
+export const isAllowed = (cluster: ResolvedCluster, namespace: string): boolean =>
+  isAllowedBySpec(cluster, namespace) ||
+  (cluster.selection?.failure === null && cluster.selection.names.has(namespace));
+
+export const mayBeAllowed = (cluster: ResolvedCluster, namespace: string): boolean =>
+  isAllowed(cluster, namespace) || selectionFailure(cluster, namespace) !== null;
+
+/** The tenants that the Cluster names or selects, and those among `candidates` that it may allow. */
+export function knownTenantsOf(cluster: ResolvedCluster, candidates: readonly string[]): string[] {
+  const { names = [] } = cluster.spec.allowedNamespaces ?? {};
+  return [...new Set([...names, ...(cluster.selection?.names ?? []), ...candidates])].filter(
+    (namespace) => namespace !== cluster.metadata.namespace && mayBeAllowed(cluster, namespace),
+  );
+}
+
+/** Whether a namespace can become a tenant without a change of the Cluster. */
+export const admitsUnnamed = (cluster: ClusterResource): boolean =>
+  cluster.spec.allowedNamespaces?.from === "All" || selectorOf(cluster) !== undefined;
 
 /** The older of two has the name that both claim; of the same second, the one whose uid sorts first. */
 export function isOlder(a: Referring, b: Referring): boolean {
@@ -45,7 +98,12 @@ interface Claimed {
 
 /** Why a resource gets nothing of its Cluster, whatever it asks for. */
 export interface ReferenceBlocker {
-  readonly reason: "ClusterNotFound" | "NamespaceNotAllowed" | "UnknownField" | "ResourceConflict";
+  readonly reason:
+    | "ClusterNotFound"
+    | "NamespaceNotAllowed"
+    | "UnknownField"
+    | "ResourceConflict"
+    | SelectionFailure["reason"];
   readonly message: string;
   /** The conflicting resource, if deleting it hands its topic or user over to this resource. */
   readonly takesOverFrom?: string;
@@ -63,8 +121,13 @@ export function referenceBlocker(
     return { reason: "ClusterNotFound", message };
   }
   const namespace = metadata.namespace ?? "";
+  const named = `Cluster ${ref.namespace}/${ref.name}`;
+  const failure = selectionFailure(cluster, namespace);
+  if (failure !== null) {
+    const says = `The operator cannot tell whether ${named} selects namespace ${namespace}, and applies no change.`;
+    return { reason: failure.reason, message: `${says} ${failure.advice}` };
+  }
   if (!isAllowed(cluster, namespace)) {
-    const named = `Cluster ${ref.namespace}/${ref.name}`;
     const message = `${named} does not accept ${kind}s from namespace ${namespace}; see its spec.allowedNamespaces.`;
     return { reason: "NamespaceNotAllowed", message };
   }
@@ -84,7 +147,7 @@ export function referenceBlocker(
 const admitted = <Resource extends Referring>(
   conflicts: readonly Resource[],
   cluster: ClusterResource,
-): readonly Resource[] => conflicts.filter(({ metadata }) => isAllowed(cluster, metadata.namespace ?? ""));
+): readonly Resource[] => conflicts.filter(({ metadata }) => mayBeAllowed(cluster, metadata.namespace ?? ""));
 
 /** Why a Topic or User waits while `ClusterQuestions.awaitsRestore`. */
 export const AWAITS_RESTORE = "The Cluster has not been restored yet; see its condition Restored.";

@@ -1,8 +1,10 @@
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import type { ClusterControl } from "../ports/cluster-control.ts";
 import { type Cache, type Kind, type Kubernetes, type KubernetesObject, objectNameOf } from "../ports/kubernetes.ts";
-import { clusterIn, isPaused } from "../specs/custom-resources.ts";
+import { matchesLabels } from "../resources/namespace-selector.ts";
+import { type ClusterResource, clusterIn, isPaused } from "../specs/custom-resources.ts";
 import { hashOf } from "../specs/hash.ts";
+import { selectorOf } from "./cluster-reference.ts";
 
 /* Which Topic or User owns a topic or user, and whether its absence means that it was deleted (docs/adr/0034). */
 
@@ -77,4 +79,20 @@ export async function acceptsDeletions(kubernetes: Kubernetes, cluster: Kubernet
   if (!(await kubernetes.isNamespaceActive(objectNameOf(cluster).namespace))) return false;
   const live = clusterIn(await readLive(kubernetes, cluster));
   return live !== null && !isPaused(live) && live.metadata.generation === cluster.metadata.generation;
+}
+
+/**
+ * Whether the API server confirms what the caches say: that the Cluster no longer allows the namespace. With a
+ * selector, only the namespace's current labels or a 404 prove that.
+ */
+export async function isRemovalConfirmed(
+  kubernetes: Kubernetes,
+  cluster: ClusterResource,
+  namespace: string,
+): Promise<boolean> {
+  if (!(await acceptsDeletions(kubernetes, cluster))) return false;
+  const selector = selectorOf(cluster);
+  if (selector === undefined) return true;
+  const live = await kubernetes.get({ kind: "Namespace", namespace: "", name: namespace });
+  return live.kind === "done" ? !matchesLabels(selector, live.value.metadata.labels) : live.kind === "notFound";
 }

@@ -3,7 +3,7 @@ import { type ClusterResource, clusterIn } from "../specs/custom-resources.ts";
 import { namesOf } from "../specs/naming.ts";
 import { removedLimits, removedProtections, type SecurityRecord, securityRecordIn } from "../specs/security-record.ts";
 import type { Caches } from "./caches.ts";
-import { clusterNameOf, type Referring } from "./cluster-reference.ts";
+import { clusterNameOf, type Referring, type ResolvedCluster } from "./cluster-reference.ts";
 
 /* What the reconcilers of Topics and Users need of a Cluster's security record. */
 
@@ -18,10 +18,13 @@ export function isSecurityRemoved(caches: Caches, cluster: ClusterResource): boo
   return record !== null && removedProtections(record.protection, cluster).length > 0;
 }
 
-/** The cached Cluster, with the recorded tenant limits if its spec has lost them. */
-export function clusterWithLimits(caches: Caches, name: ObjectName): ClusterResource | null {
-  const cluster = clusterIn(caches.clusters.get(name));
-  return cluster && withRecordedLimits(cluster, recordOf(caches, cluster));
+/** The cached Cluster, with its selected namespaces, and with the recorded tenant limits if its spec has lost them. */
+export function clusterWithLimits(caches: Caches, name: ObjectName): ResolvedCluster | null {
+  const cached = clusterIn(caches.clusters.get(name));
+  if (cached === null) return null;
+  const cluster = withRecordedLimits(cached, recordOf(caches, cached));
+  const selection = caches.selections.of(name);
+  return selection === undefined ? cluster : { ...cluster, selection };
 }
 
 export function withRecordedLimits(cluster: ClusterResource, record: SecurityRecord | null): ClusterResource {
@@ -31,9 +34,15 @@ export function withRecordedLimits(cluster: ClusterResource, record: SecurityRec
   return { ...cluster, spec: { ...cluster.spec, allowedNamespaces } };
 }
 
-/** The resource is a tenant's, and the record that may limit it has not been read yet. */
+/**
+ * The resource is a tenant's, and the record that may limit it, or the labels that may select its namespace, have not
+ * been read yet.
+ */
 export function awaitsRecord(caches: Caches, resource: Referring): boolean {
   const name = clusterNameOf(resource);
-  if (name.namespace === resource.metadata.namespace || caches.clusters.get(name) === null) return false;
+  const { namespace = "" } = resource.metadata;
+  if (name.namespace === namespace || caches.clusters.get(name) === null) return false;
+  // The watch of a new namespace's resources can be ahead of the watch of namespaces.
+  if (caches.selections.isListing(name) || caches.selections.isUnseen(name, namespace)) return true;
   return caches.unsyncedIn(name.namespace).includes("Secret");
 }

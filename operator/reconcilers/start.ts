@@ -67,6 +67,10 @@ export function startReconcilers(ports: ReconcilerPorts, options: ReconcilersOpt
       topics.onCluster(name);
       users.onCluster(name);
     },
+    onSelection(cluster, namespaces) {
+      topics.onSelection(cluster, namespaces);
+      users.onSelection(cluster, namespaces);
+    },
     onTopic: (read) => topics.onTopic(read),
     onUser: (read) => users.onUser(read),
     onUserSecret: (name) => users.onSecret(name),

@@ -29,6 +29,7 @@ import { configSchema, numberIn, numberOf } from "./kafka-config.ts";
 import { annotationsSchema, labelKey, labelsSchema } from "./label-fields.ts";
 import { advertisedPortsFit, listenersSchema } from "./listeners.ts";
 import { mirrorNeedsRegistry, mirrorSchema } from "./mirror.ts";
+import { namespaceSelectorSchema } from "./namespace-selector.ts";
 import { peersNeedPolicy, peersSchema } from "./network-peers.ts";
 import { objectStoreSchema } from "./object-store.ts";
 import { podAdditionFields, podAdditionRules } from "./pod-additions.ts";
@@ -43,6 +44,7 @@ import { topicDeletionDelaySchema } from "./topic-deletion.ts";
 interface AllowedNamespaces {
   readonly from?: string;
   readonly names?: readonly string[];
+  readonly selector?: object;
 }
 
 const allowedNamespacesSchema = closed(
@@ -52,8 +54,8 @@ const allowedNamespacesSchema = closed(
         type: "string",
         default: "Same",
         description:
-          "Same: only the Cluster's namespace. All: every namespace. Names: the Cluster's namespace and those in " +
-          "names.",
+          "Same: only the Cluster's namespace. All: every namespace. Names: the Cluster's namespace, those in " +
+          "names, and those that selector matches.",
       }),
     ),
     names: Type.Optional(
@@ -63,6 +65,7 @@ const allowedNamespacesSchema = closed(
         "x-kubernetes-list-type": "set",
       }),
     ),
+    selector: Type.Optional(namespaceSelectorSchema),
     access: Type.Optional(
       Type.Array(grantSchema, {
         maxItems: ENTRIES_MAX,
@@ -91,9 +94,12 @@ const allowedNamespacesSchema = closed(
     description: "Namespaces whose Topics and Users may refer to this Cluster.",
     ...onKubernetes,
     ...rules({
-      rule: "(has(self.from) && self.from == 'Names') == (has(self.names) && size(self.names) > 0)",
-      message: "must have names if and only if from is Names; add names, or remove them",
-      holds: ({ from, names = [] }: AllowedNamespaces) => (from === "Names") === names.length > 0,
+      rule:
+        "(has(self.from) && self.from == 'Names') == " +
+        "((has(self.names) && size(self.names) > 0) || has(self.selector))",
+      message: "must have names or a selector if and only if from is Names; add one of them, or remove them",
+      holds: ({ from, names = [], selector }: AllowedNamespaces) =>
+        (from === "Names") === (names.length > 0 || selector !== undefined),
     }),
   },
 );

@@ -239,6 +239,7 @@ export const wholeCluster: Value = {
   allowedNamespaces: {
     from: "Names",
     names: ["a"],
+    selector,
     access: [{ namespaces: ["a"], topics: ["a"], groups: ["{namespace}.*"], transactionalIds: ["a"], allow: ["Read"] }],
     adoption: [{ namespaces: ["a"], topics: ["legacy"] }],
     limits: [

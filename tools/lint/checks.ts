@@ -20,6 +20,7 @@ const namespaced = ["watchNamespaces={one,two}"];
 const everything = [
   "rbac.nodes=true",
   "rbac.lostVolumes=true",
+  "rbac.namespaces=true",
   "rbac.serviceAccountKeys=true",
   "rbac.aggregate=true",
   "monitoring.podMonitor.enabled=true",
@@ -191,6 +192,14 @@ const rbacChecks: readonly Check[] = [
       ...verbsOn(objects, "nodes").map((verb) => `nodes: ${verb} by default`),
       ...missing(["get"], verbsOn(render(["rbac.nodes=true"]), "nodes"), "nodes"),
       ...missing(["get"], verbsOn(render(["rbac.nodes=true", ...namespaced]), "nodes"), "nodes, with Roles"),
+    ],
+  },
+  {
+    promise: "namespaces are read only with rbac.namespaces, which grants no write",
+    values: ["rbac.namespaces=true", ...namespaced],
+    breaks: ({ objects, render }) => [
+      ...verbsOn(render([]), "namespaces").map((verb) => `namespaces: ${verb} by default`),
+      ...missing(["get", "list", "watch"], verbsOn(objects, "namespaces"), "namespaces"),
     ],
   },
   {

@@ -57,7 +57,7 @@ roleRef:
 subjects:
   - {{- toYaml $subject | nindent 4 }}
 {{- end }}
-{{- if or (not $namespaces) .Values.rbac.nodes .Values.rbac.lostVolumes .Values.rbac.serviceAccountKeys }}
+{{- if or (not $namespaces) .Values.rbac.nodes .Values.rbac.lostVolumes .Values.rbac.namespaces .Values.rbac.serviceAccountKeys }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -83,6 +83,12 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumes]
     verbs: [get]
+  {{- end }}
+  {{- if .Values.rbac.namespaces }}
+  # The labels of namespaces, for spec.allowedNamespaces.selector.
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get, list, watch]
   {{- end }}
   {{- if .Values.rbac.serviceAccountKeys }}
   - nonResourceURLs: [/.well-known/openid-configuration, /openid/v1/jwks]

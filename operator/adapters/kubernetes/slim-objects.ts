@@ -18,6 +18,10 @@ export class SlimObjects {
   of(object: KubernetesObject): KubernetesObject {
     // Nobody here reads who wrote which field, and it is half of many an object.
     const { managedFields: _, ...metadata } = object.metadata;
+    if (this.#type.kind === "Namespace") {
+      const { annotations: _annotations, ...read } = metadata;
+      return { ...this.#type, metadata: read };
+    }
     // The status of a Node lists its images, and a list may have thousands of Nodes.
     if (this.#type.kind === "Node") return { ...this.#type, metadata, spec: object["spec"] };
     if (this.#type.kind !== "Topic" && this.#type.kind !== "User")

@@ -308,3 +308,20 @@ describe("a watch", () => {
     expect(server.watches[0]?.isClosed).toBe(true);
   });
 });
+
+test("a strict cache is unreadable while its watch and list fail, and reports its recovery", async () => {
+  server.objects = [pod("a", 1)];
+  let recoveries = 0;
+  const cache = new WatchCache(
+    { clock, random: { next: () => 0, id: () => "" }, logger: silent, client: server },
+    { kind: "Pod", namespaces: [], isStrict: true, onChange: () => {}, onRecovery: () => recoveries++ },
+  );
+  await clock.advance(1);
+  server.failing = { status: 403, message: "forbidden", body: null };
+  server.last.end("403 forbidden");
+  await clock.advance(1000);
+  expect([cache.isSyncedIn("apps"), cache.unreadable().length, names(cache), recoveries]).toEqual([false, 1, ["a"], 0]);
+  server.failing = null;
+  await clock.advance(10_000);
+  expect([cache.isSyncedIn("apps"), cache.unreadable(), recoveries]).toEqual([true, [], 1]);
+});

@@ -179,7 +179,7 @@ class WatchedPart {
       if (this.#isStopped) return;
       const unread = this.#version === null ? await this.#list() : null;
       if (this.#version === null && unread === null) continue;
-      this.failure = unread;
+      this.#setFailure(unread);
       const problem = unread ?? (await this.#watch());
       if (this.#isStopped) return;
       if (problem === null || generation !== this.#generation) {
@@ -187,9 +187,17 @@ class WatchedPart {
         continue;
       }
       this.#failures++;
+      if (this.#options.isStrict === true) this.#version = null;
       this.#say(problem);
       await this.#rest();
     }
+  }
+
+  #setFailure(failure: string | null): void {
+    const hasRecovered = this.failure !== null && failure === null;
+    this.failure = failure;
+    if (failure !== null && this.#options.isStrict === true) this.isSynced = false;
+    if (hasRecovered) this.#options.onRecovery?.();
   }
 
   /** The first time may be a passing thing; then it is said again ever more rarely. */

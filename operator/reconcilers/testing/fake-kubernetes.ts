@@ -79,6 +79,13 @@ export class FakeKubernetes implements Kubernetes {
     for (const object of changes) this.#tell(object);
   }
 
+  /** The lists of this kind succeed again. */
+  recoverWatches(kind: Kind): void {
+    this.failures.delete(`list ${kind}`);
+    for (const object of this.all(kind)) this.#tell(object);
+    for (const watcher of this.#watchers) if (watcher.isOn() && watcher.kind === kind) watcher.onRecovery?.();
+  }
+
   get(reference: ObjectReference): Promise<Outcome<KubernetesObject>> {
     const failed = this.#failure("get", reference);
     const object = this.#objects.get(keyOf(reference));

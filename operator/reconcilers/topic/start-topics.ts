@@ -5,6 +5,7 @@ import type { Caches } from "../caches.ts";
 import { Claims } from "../claims.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
 import { conditionOf } from "../conditions.ts";
+import type { SelectionListener } from "../namespace-selections.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { isReconciled, ResourceQueue } from "../resource-queue.ts";
 import { type Queue, WorkQueue } from "../work-queue.ts";
@@ -19,6 +20,7 @@ export interface RunningTopics {
   readonly queues: Readonly<Record<"topic" | "topic-owners", Queue>>;
   /** A Cluster came, changed or went. */
   onCluster(cluster: ObjectName): void;
+  readonly onSelection: SelectionListener;
   onClusterUpdate(cluster: ObjectName, clusterUpdate: ClusterUpdate): void;
   /** A Topic came, changed or went. */
   onTopic(read: KubernetesObject): void;
@@ -76,6 +78,11 @@ export function startTopics(
       else if (terms.get(objectKey(name)) === termsOf(cluster)) return;
       else terms.set(objectKey(name), termsOf(cluster));
       wakeAll(name);
+    },
+    onSelection(cluster, namespaces) {
+      topics.wake(names.inNamespaces(cluster, namespaces));
+      wakeWaiting(cluster);
+      suspect(cluster, "all");
     },
     onClusterUpdate(cluster, clusterUpdate) {
       for (const name of [...clusterUpdate.topics, ...clusterUpdate.partitionsOf])

@@ -5,14 +5,15 @@ import type { ClusterControl } from "../../ports/cluster-control.ts";
 import { keyOfObject, objectKey, objectNameIn } from "../../ports/kubernetes.ts";
 import { timestamp } from "../../resources/timestamp.ts";
 import { unknownFieldIn } from "../../resources/unknown-fields.ts";
-import { type ClusterResource, clusterIn, isPaused, type TopicResource } from "../../specs/custom-resources.ts";
+import { clusterIn, isPaused, type TopicResource } from "../../specs/custom-resources.ts";
 import { problemOf } from "../admin-outcome.ts";
 import { Absences, CONFIRM_MS } from "../absences.ts";
 import type { Caches } from "../caches.ts";
 import type { Claims } from "../claims.ts";
-import { isAllowed, isOlder } from "../cluster-reference.ts";
+import { isAllowed, isOlder, type ResolvedCluster } from "../cluster-reference.ts";
 import { isBound, isLive, lineageOf, ownerOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
+import { clusterWithLimits } from "../recorded-security.ts";
 import { NOTHING_LEFT, RETRY, type Reconciled } from "../work-queue.ts";
 import { deletionDelayMsOf, scheduledEvent, TENANT_REMEDY } from "./deletion-delay.ts";
 import { areSuccessorsListed, successorsAmong } from "./topic-successors.ts";
@@ -25,7 +26,7 @@ const after = (requeueAfterMs: number): Reconciled => ({ requeueAfterMs, hasFail
 
 interface OwnedTopic extends Pick<TopicRow, "topicId" | "name"> {
   readonly owner: TopicOwner;
-  readonly cluster: ClusterResource;
+  readonly cluster: ResolvedCluster;
   readonly control: ClusterControl;
   readonly lineage: string;
 }
@@ -77,7 +78,7 @@ export class TopicOwners {
     // Topics that could not be read yet are asked for one by one: too many at a start, and no proof.
     const areRead = this.#caches.clusters.isSyncedIn(name.namespace) && this.#caches.topics.isSyncedIn(name.namespace);
     if (!areRead) return { requeueAfterMs: CONFIRM_MS, hasFailed: false };
-    const cluster = clusterIn(this.#caches.clusters.get(name));
+    const cluster = clusterWithLimits(this.#caches, name);
     const control = this.#ports.controls.get(name);
     const suspects = this.#suspects.get(key) ?? [];
     this.#suspects.delete(key);
@@ -216,6 +217,7 @@ export class TopicOwners {
     const [row] = (await control.read("topicRows", [name])) ?? [];
     const latest = clusterIn(this.#caches.clusters.get(control.cluster));
     if (latest === null || isPaused(latest)) return false;
+    if (this.#caches.selections.of(control.cluster)?.names !== cluster.selection?.names) return false;
     return latest.metadata.generation === cluster.metadata.generation && isSameOwner(row?.owner, owner);
   }
 

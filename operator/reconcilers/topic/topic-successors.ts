@@ -2,7 +2,7 @@ import type { TopicOwner } from "#contract/rows.ts";
 import { isGranted } from "#contract/tenancy.ts";
 import type { Cache } from "../../ports/kubernetes.ts";
 import type { ClusterResource, TopicResource } from "../../specs/custom-resources.ts";
-import { type Advice, isAllowed } from "../cluster-reference.ts";
+import { type Advice, mayBeAllowed, selectionFailure } from "../cluster-reference.ts";
 import { tenancyOf } from "../tenant-limits.ts";
 
 /* Which Topics keep a topic from being deleted with its owner (docs/adr/0034). */
@@ -20,13 +20,18 @@ function successorNamespaces({ cluster, name, owner }: Succession): readonly str
   const { adoption } = tenancyOf(cluster);
   const granted = (cluster.spec.allowedNamespaces?.adoption ?? [])
     .flatMap(({ namespaces }) => namespaces)
-    .filter((namespace) => isAllowed(cluster, namespace) && isGranted(adoption, { namespace, topic: name }));
+    .filter((namespace) => mayBeAllowed(cluster, namespace) && isGranted(adoption, { namespace, topic: name }));
   return [owner.namespace, cluster.metadata.namespace ?? "", ...granted];
 }
 
-/** False while the cache may lack a successor, as just after the operator's start. The topic is kept until then. */
+/**
+ * False while the cache may lack a successor, as just after the operator's start, or while it is unknown whether a
+ * successor's namespace is allowed. The topic is kept until then.
+ */
 export const areSuccessorsListed = (topics: Cache, succession: Succession): boolean =>
-  successorNamespaces(succession).every((namespace) => topics.isSyncedIn(namespace));
+  successorNamespaces(succession).every(
+    (namespace) => topics.isSyncedIn(namespace) && selectionFailure(succession.cluster, namespace) === null,
+  );
 
 /**
  * The Topics that may take over the topic when its owner is deleted. Unless the deletion is delayed, a re-created owner

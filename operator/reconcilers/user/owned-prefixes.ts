@@ -1,6 +1,6 @@
 import { ANY_NAME, commonPrefixesIn, PLACEHOLDER, prefixesIn, type Tenancy } from "#contract/tenancy.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
-import { isAllowed } from "../cluster-reference.ts";
+import { admitsUnnamed, knownTenantsOf } from "../cluster-reference.ts";
 import { tenancyOf } from "../tenant-limits.ts";
 
 export interface PrefixClaim {
@@ -15,15 +15,14 @@ export interface PrefixClaim {
 /** The tenant's prefixes that no other tenant can match, and those that it used before an overlap began. */
 export function ownedPrefixesOf({ cluster, namespace, heldPrefixes, namespacesInUse }: PrefixClaim): string[] {
   const tenancy = tenancyOf(cluster);
-  const { from, names = [] } = cluster.spec.allowedNamespaces ?? {};
   const prefixesOfOthers = (namespaces: readonly string[]): string[] =>
     namespaces
       .filter((other) => other !== namespace && other !== tenancy.namespace)
       .flatMap((other) => prefixesIn(tenancy, other));
   const isOverlapped = (prefix: string): boolean => {
-    const named = [...names, ...namespacesInUse(), ...tenancy.limits.flatMap(({ namespaces = [] }) => namespaces)];
-    const known = prefixesOfOthers([...new Set(named)].filter((other) => isAllowed(cluster, other)));
-    const possible = from === "All" ? prefixesOfOthers(namespacesReaching(tenancy, { prefix, namespace })) : [];
+    const named = [...namespacesInUse(), ...tenancy.limits.flatMap(({ namespaces = [] }) => namespaces)];
+    const known = prefixesOfOthers(knownTenantsOf(cluster, named));
+    const possible = admitsUnnamed(cluster) ? prefixesOfOthers(namespacesReaching(tenancy, { prefix, namespace })) : [];
     // A possible tenant with a shorter prefix does not count: any Cluster could get a namespace named dlq.
     return (
       known.some((other) => prefix.startsWith(other)) ||

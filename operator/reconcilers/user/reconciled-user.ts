@@ -14,7 +14,7 @@ import { managedUserOf, verifiersOf } from "./user-requests.ts";
 import { problemOf } from "../admin-outcome.ts";
 import type { Caches } from "../caches.ts";
 import type { Claims } from "../claims.ts";
-import { clusterNameOf } from "../cluster-reference.ts";
+import { clusterNameOf, selectorOf } from "../cluster-reference.ts";
 import { condition } from "../conditions.ts";
 import { acceptsDeletions, holderOf, isLive, isOwnerUnread, lineageOf, ownerOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
@@ -212,6 +212,8 @@ export class ReconciledUser {
     }
     if (blocker.reason === "TooManyRights") await this.#keepWithinLimits(observed, plan);
     if (blocker.reason !== "NamespaceNotAllowed" || holderOf([user], owner, lineage) === undefined) return unchanged;
+    // With a selector, `UserOwners` proves the removal and deletes the user.
+    if (selectorOf(cluster) !== undefined) return unchanged;
     if (!(await acceptsDeletions(this.#ports.kubernetes, cluster))) return unchanged;
     const name = kafkaNameOf(user);
     const problem = problemOf(await control.admin({ kind: "removeManagedUser", name, uid: owner.uid }));

@@ -4,6 +4,7 @@ import { userIn } from "../../specs/custom-resources.ts";
 import type { Caches } from "../caches.ts";
 import { Claims } from "../claims.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
+import type { SelectionListener } from "../namespace-selections.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { ResourceQueue } from "../resource-queue.ts";
 import { type Queue, WorkQueue } from "../work-queue.ts";
@@ -18,6 +19,7 @@ export interface RunningUsers {
   readonly queues: Readonly<Record<"user" | "user-owners", Queue>>;
   /** A Cluster came, changed or went. */
   onCluster(cluster: ObjectName): void;
+  readonly onSelection: SelectionListener;
   onClusterUpdate(cluster: ObjectName, clusterUpdate: ClusterUpdate): void;
   /** A User came, changed or went. */
   onUser(read: KubernetesObject): void;
@@ -54,6 +56,7 @@ export function startUsers(
   return {
     queues: { user, "user-owners": ownerQueue },
     onCluster: wakeAll,
+    onSelection: (cluster, namespaces) => user.wake(names.inNamespaces(cluster, namespaces)),
     onClusterUpdate(cluster, { isEverything, hasAccess, topics }) {
       // A User of another namespace has rights to the topics that its namespace owns.
       if (isEverything || hasAccess || topics.length > 0) wakeAll(cluster);

@@ -6,14 +6,15 @@ import {
   objectNameIn,
   objectNameOf,
 } from "../../ports/kubernetes.ts";
-import { type ClusterResource, clusterIn, isPaused, type UserResource } from "../../specs/custom-resources.ts";
+import { type ClusterResource, isPaused, type UserResource } from "../../specs/custom-resources.ts";
 import { Absences, CONFIRM_MS } from "../absences.ts";
 import { problemOf } from "../admin-outcome.ts";
 import type { Caches } from "../caches.ts";
 import type { Claims } from "../claims.ts";
-import { isAllowed } from "../cluster-reference.ts";
-import { acceptsDeletions, isBound, lineageOf } from "../ownership.ts";
+import { isAllowed, mayBeAllowed, selectorOf } from "../cluster-reference.ts";
+import { isBound, isRemovalConfirmed, lineageOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
+import { clusterWithLimits } from "../recorded-security.ts";
 import type { Reconciled } from "../work-queue.ts";
 import { isRenamed } from "./user-ownership.ts";
 
@@ -30,7 +31,8 @@ interface OwnedUser {
 
 /**
  * Removes the users of deleted Users, with their ACLs. Retained users and restored users stay until their namespace is
- * removed from the Cluster's `allowedNamespaces`.
+ * removed from the Cluster's `allowedNamespaces`. With a selector, this class revokes the users of existing Users too,
+ * because it knows which namespaces were allowed since the last restore.
  */
 export class UserOwners {
   readonly #ports: ReconcilerPorts;
@@ -54,10 +56,10 @@ export class UserOwners {
   /** Looks at every user of one cluster. */
   async reconcile(key: string): Promise<Reconciled> {
     const name = objectNameIn(key);
-    const { clusters, users } = this.#caches;
+    const { clusters, users, selections } = this.#caches;
     const areRead = clusters.isSyncedIn(name.namespace) && users.isSyncedIn(name.namespace);
-    if (!areRead) return { requeueAfterMs: CONFIRM_MS, hasFailed: false };
-    const cluster = clusterIn(clusters.get(name));
+    if (!areRead || selections.isListing(name)) return { requeueAfterMs: CONFIRM_MS, hasFailed: false };
+    const cluster = clusterWithLimits(this.#caches, name);
     if (cluster === null) {
       this.#onceAllowed.delete(key);
       this.#absences.endPass(key);
@@ -75,9 +77,10 @@ export class UserOwners {
       const { owner } = row;
       // The namespace of an unbound owner may be the Cluster's former one, or a tenant that has yet to be allowed.
       const wasAllowed = isBound(owner, lineage) || onceAllowed.has(owner.namespace);
-      const isRevoked = wasAllowed && !isAllowed(cluster, owner.namespace);
+      const isRevoked = wasAllowed && !mayBeAllowed(cluster, owner.namespace);
       const isKept = owner.deletionPolicy === "Retain" || !isBound(owner, lineage);
-      if ((isKept && !isRevoked) || this.#isThere(owner)) {
+      const isLeftToUser = this.#isThere(owner) && !(isRevoked && selectorOf(cluster) !== undefined);
+      if ((isKept && !isRevoked) || isLeftToUser) {
         this.#absences.forget(`${key} ${row.name}`);
         continue;
       }
@@ -106,9 +109,9 @@ export class UserOwners {
     return namespaces;
   }
 
-  /** No Secret can bring this user's password back, so the API server must confirm the cached spec. */
+  /** No Secret can bring this user's password back, so the API server must confirm the cached spec and labels. */
   async #revoke(cluster: ClusterResource, user: OwnedUser): Promise<Outcome> {
-    if (!(await acceptsDeletions(this.#ports.kubernetes, cluster))) return "failed";
+    if (!(await isRemovalConfirmed(this.#ports.kubernetes, cluster, user.owner.namespace))) return "failed";
     return this.#remove(objectNameOf(cluster), user, "user deleted: its namespace is no longer allowed");
   }
 

@@ -75,7 +75,7 @@ function principalInUse({ user, name, cluster, current }: Claim): OwnershipBlock
  * password or a Deny. An administrator who lists that namespace by name has given it these names on purpose.
  */
 function prefixInNamespace({ user, cluster, name }: Pick<Claim, "user" | "cluster" | "name">): string | undefined {
-  if (cluster.spec.allowedNamespaces?.from !== "All") return undefined;
+  if (cluster.spec.allowedNamespaces?.names?.includes(user.metadata.namespace ?? "") === true) return undefined;
   return issuersOf(cluster.spec)
     .map(({ prefix = "" }) => prefix)
     .find((prefix) => prefix.startsWith(`${user.metadata.namespace}.`) && name.startsWith(prefix));

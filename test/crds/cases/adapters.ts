@@ -19,6 +19,9 @@ import {
   comparable,
   topicCreated,
 } from "../../../operator/adapters/kubernetes/testing/commits.ts";
+import { NamespaceSelections } from "../../../operator/reconcilers/namespace-selections.ts";
+import { clusterObject } from "../../../operator/reconcilers/testing/world.ts";
+import { clusterIn } from "../../../operator/specs/custom-resources.ts";
 import { until } from "../../harness/kubernetes/shell.ts";
 import type { ApiServer } from "../../harness/kubernetes/api-server.ts";
 import { faultOf } from "../judge.ts";
@@ -127,7 +130,33 @@ async function tokenOf(client: ApiClient, account: string, audience: string): Pr
   return (body as { status?: { token?: string } } | null)?.status?.token ?? message;
 }
 
+async function judgeSelector(server: ApiServer, client: ApiClient): Promise<string | null> {
+  const ports = { clock: nodeClock, random: nodeRandom, logger: silent, client, mayWrite: () => true };
+  const kubernetes = new KubernetesObjects(ports);
+  const selections = new NamespaceSelections(kubernetes, () => {});
+  const [shop, labels] = [{ namespace, name: "shop" }, { kafka: "shop" }];
+  const selects = (names: string[]) => () =>
+    selections.of(shop)?.failure === null && isDeepStrictEqual([...(selections.of(shop)?.names ?? [])], names);
+  const read = (name: string) => kubernetes.get({ kind: "Namespace", namespace: "", name });
+  await server.call({ method: "POST", path: "/api/v1/namespaces", body: { metadata: { name: "selected", labels } } });
+  const allowedNamespaces = { from: "Names", selector: { matchLabels: labels } } as const;
+  selections.track(shop, clusterIn(clusterObject({ allowedNamespaces })));
+  try {
+    await until("the namespace is selected", selects(["selected"]));
+    const patch = { body: { metadata: { labels: { kafka: null } } }, contentType: "application/merge-patch+json" };
+    await server.call({ method: "PATCH", path: "/api/v1/namespaces/selected", ...patch });
+    await until("the namespace is no longer selected", selects([]));
+    return differs("the reads", [(await read("selected")).kind, (await read("missing")).kind], ["done", "notFound"]);
+  } finally {
+    selections.track(shop, null);
+  }
+}
+
 export const adapters: readonly Behaviour[] = [
+  {
+    says: "a namespace selector follows the labels of namespaces",
+    judge: (server) => withClient(server, (client) => judgeSelector(server, client)),
+  },
   {
     says: "a service account's token is accepted by the keys that brokers are given, for its audience alone",
     judge: (server) =>

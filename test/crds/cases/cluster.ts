@@ -454,9 +454,17 @@ export const clusterCases: readonly CreateCase[] = [
         `allowedNamespaces ${JSON.stringify(allowedNamespaces)}`,
         { allowedNamespaces },
         {
-          refused: "must have names if and only if from is Names; add names, or remove them",
+          refused: "must have names or a selector if and only if from is Names; add one of them, or remove them",
         },
       ),
+  ),
+  create("namespaces by label", { allowedNamespaces: { from: "Names", selector: { matchLabels: { a: "b" } } } }),
+  ...[{}, { matchLabels: {}, matchExpressions: [] }].map((selector) =>
+    create(
+      `the namespace selector ${JSON.stringify(selector)}`,
+      { allowedNamespaces: { from: "Names", selector } },
+      { refused: "must have matchLabels or matchExpressions; to allow every namespace, use from: All" },
+    ),
   ),
   create("all namespaces", { allowedNamespaces: { from: "All" } }),
   create(

@@ -40,9 +40,14 @@ const refusedByRules: Readonly<Record<string, string>> = {
   "spec.volumes: no item": "must list the volume of every volume mount",
   "spec.volumeMounts[0].name: as long as may be": "must list the volume of every volume mount",
   "spec.sidecars[0].volumeMounts[0].name: as long as may be": "must list the volume of every volume mount",
-  "spec.allowedNamespaces.from: Same": "must have names if and only if",
-  "spec.allowedNamespaces.from: All": "must have names if and only if",
-  "spec.allowedNamespaces.names: no item": "must have names if and only if",
+  "spec.allowedNamespaces.from: Same": "must have names or a selector if and only if",
+  "spec.allowedNamespaces.from: All": "must have names or a selector if and only if",
+  ...Object.fromEntries(
+    ["operator: Exists", "operator: DoesNotExist", "values: no item"].map((limit) => [
+      `spec.allowedNamespaces.selector.matchExpressions[0].${limit}`,
+      "if and only if its operator is In or NotIn",
+    ]),
+  ),
   "spec.authentication.type: Group": "only if authentication.type is Password",
   "spec.authentication.type: None": "only if authentication.type is Password",
   "spec.authentication.type: ServiceAccount": "only if authentication.type is Password",
