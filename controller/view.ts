@@ -2,6 +2,7 @@ import type { BrokerId, TopicId } from "#base/ids.ts";
 import type { Reassignment } from "#contract/admin-calls.ts";
 import type { ControllerCondition, ControllerStanding } from "#contract/controller-status.ts";
 import type { ElectionWait } from "#contract/election-wait.ts";
+import type { GroupConfigs } from "#contract/group-settings.ts";
 import { type CombinedReport, NO_REPORT } from "#contract/mirror-report.ts";
 import type { Promotions } from "#contract/mirror.ts";
 import type { Quotas } from "#contract/quotas.ts";
@@ -9,7 +10,9 @@ import type { BrokerRow, PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Security } from "#contract/security.ts";
 import type { StalledMoves } from "#contract/stalled-moves.ts";
 import type { TenantStorage } from "#contract/tenant-storage.ts";
+import type { Tenancy } from "#contract/tenancy.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
+import type { NamespaceUsages } from "./machine/namespace-usage.ts";
 import { waitsOf } from "./machine/offline-partitions.ts";
 import {
   clusterConfigOf,
@@ -56,6 +59,9 @@ export interface ControllerView {
   readonly security: Security;
   readonly quotas: Quotas;
   readonly promotions: Promotions;
+  readonly groupConfigs: GroupConfigs;
+  readonly tenancy: Tenancy | null;
+  readonly usages: NamespaceUsages;
 }
 
 export const viewOf = (state: State, runtime: Runtime): ControllerView => ({
@@ -80,6 +86,9 @@ export const viewOf = (state: State, runtime: Runtime): ControllerView => ({
   security: state.security,
   quotas: state.quotas,
   promotions: state.promotions,
+  groupConfigs: state.groupConfigs,
+  tenancy: state.tenancy,
+  usages: state.usages,
 });
 
 /** Of a cluster that has no controller now. */

@@ -54,6 +54,10 @@ const noReasons = new Set([
   "NewReplicaSetAvailable",
   // The cause of a stalled move, which messages.md lists.
   "CopyPaused",
+  // States of a tenant's storage, which tenant-usage.md lists.
+  "Exceeded",
+  "High",
+  "Throttled",
   // States of a mirror's pod.
   "ContainerCreating",
   "CrashLoopBackOff",

@@ -34,6 +34,7 @@ export class Census {
   readonly onlyCopies = new Map<BrokerId, number>();
   readonly factors = new Map<number, number>();
   readonly lossResults = new Map<LossResult, number>();
+  readonly possibleLosses = new Set<PartitionRow>();
   readonly unsettled = new Set<PartitionRow>();
   readonly misplaced = new Set<PartitionRow>();
   readonly crowded = new Set<PartitionRow>();
@@ -102,6 +103,7 @@ export class Census {
     addCount(this.factors, targetFactor(row), step);
     const lossResult = lossResultOf(row);
     if (lossResult !== null) addCount(this.lossResults, lossResult, step);
+    if (lossResult === "possible") mark(this.possibleLosses, row, step);
     if (isUnsettled(row)) mark(this.unsettled, row, step);
     for (const [broker, rows] of this.affected) if (row.isr.includes(broker)) mark(rows, row, step);
     if (this.#locations !== "") this.#stepNodes(row, step);

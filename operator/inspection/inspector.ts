@@ -28,6 +28,7 @@ import { mirrorOverviewOf } from "./mirror-overview.ts";
 import { overviewOf, tallyOf, topicHealthOf } from "./overview.ts";
 import { pendingDeletionsOf } from "./pending-deletions.ts";
 import { replicaBytesOf } from "./replica-bytes.ts";
+import { tenantProblemsOf, tenantsOf, userNamespacesOf } from "./tenants.ts";
 
 type InspectorOptions = Pick<ClusterControlOptions, "countsByNode" | "moves" | "generation">;
 
@@ -48,6 +49,7 @@ export class Inspector implements ClusterQuestions {
   #awaitsRestore: boolean | null = null;
   #aclsByPrincipal: ReadonlyMap<string, readonly AclRow[]> | null = null;
   #idAcls: IdAclIndex | null = null;
+  #userNamespaces: ReadonlySet<string> | null = null;
 
   constructor(view: () => ControllerView, storeUid: () => string = () => "", options = (): InspectorOptions => ({})) {
     this.#view = view;
@@ -62,6 +64,7 @@ export class Inspector implements ClusterQuestions {
     if (rows === null || rows.brokers.length > 0 || rows.removedBrokers !== undefined) this.#areLimitsEnforced = null;
     if (rows === null || rows.security !== undefined) {
       this.#aclsByPrincipal = null;
+      this.#userNamespaces = null;
       this.#heldPrefixes = null;
     }
     if (rows === null) this.#idAcls = null;
@@ -153,6 +156,12 @@ export class Inspector implements ClusterQuestions {
     this.#areLimitsEnforced ??= view.standing().brokers.every((broker) => can(broker, TENANT_LIMITS));
     this.#heldPrefixes ??= heldPrefixesOf(view);
     return { areLimitsEnforced: this.#areLimitsEnforced, heldPrefixes: [...(this.#heldPrefixes.get(namespace) ?? [])] };
+  }
+
+  tenants(): ReturnType<ClusterQuestions["tenants"]> {
+    const view = this.#view();
+    const tenants = tenantsOf(view, (this.#userNamespaces ??= userNamespacesOf(view)));
+    return { tenants, problems: tenants.length === 0 ? new Map() : tenantProblemsOf(view, this.#counted(view)) };
   }
 
   user(name: string): CurrentUser {

@@ -37,8 +37,8 @@ export function missingReplicasOf(rows: readonly PartitionRow[], view: Controlle
 export const isLagging = (row: PartitionRow, replica: BrokerId, view: ControllerView): boolean =>
   isMissing(row, replica) && !isExcludedByDemotion(row, replica, (id) => view.broker(id) ?? undefined);
 
-const isOffline = (row: PartitionRow): boolean => row.leader < 0;
-const isUnderMinIsr = (row: PartitionRow): boolean => row.isr.length < row.minIsr;
+export const isOffline = (row: PartitionRow): boolean => row.leader < 0;
+export const isUnderMinIsr = (row: PartitionRow): boolean => row.isr.length < row.minIsr;
 const isReassigning = (row: PartitionRow): boolean => row.adding.length > 0 || row.removing.length > 0;
 /** Every in-sync follower has crashed, and cannot lead until the leader has compared its log. */
 const lacksSuccessor = (row: PartitionRow): boolean =>

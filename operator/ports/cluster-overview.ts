@@ -15,6 +15,7 @@ import type { SkipAdvice } from "#contract/skip-advice.ts";
 import type { StalledMoves } from "#contract/stalled-moves.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
 import type { NamedPartition } from "#contract/wait-advice.ts";
+import type { TenantOverview, TenantProblems } from "./tenant-overview.ts";
 
 /** Some partitions: how many, and the first few for a message. */
 export interface Tally {
@@ -244,6 +245,8 @@ export interface ClusterQuestions {
   /** The Cluster's generation whose limits the controller enforces. Tenants wait until it is the current one. */
   limitsGeneration(): number | undefined;
   tenantStanding(namespace: string): TenantStanding;
+  /** `problems` is by namespace. With tenants, it reads every partition that they have. */
+  tenants(): { readonly tenants: readonly TenantOverview[]; readonly problems: ReadonlyMap<string, TenantProblems> };
   user(name: string): CurrentUser;
   /** The ACLs of group principals that no User resource manages. */
   unmanagedGroupAcls(): readonly AclRow[];

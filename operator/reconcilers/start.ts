@@ -4,6 +4,7 @@ import type { CacheEvents, Caches } from "./caches.ts";
 import type { OperatorSettings } from "./cluster/observation/cluster-observed.ts";
 import { ClusterReconciler } from "./cluster/cluster-reconciler.ts";
 import type { ReconcilerPorts } from "./ports.ts";
+import { startTenants } from "./tenant/start-tenants.ts";
 import { startTopics } from "./topic/start-topics.ts";
 import { startUsers } from "./user/start-users.ts";
 import { type Queue, WorkQueue } from "./work-queue.ts";
@@ -24,7 +25,7 @@ export interface Reconcilers {
 }
 
 /** Names of the queues, in metrics and logs. */
-export const CONTROLLERS = ["cluster", "topic", "topic-owners", "user", "user-owners"] as const;
+export const CONTROLLERS = ["cluster", "tenant", "topic", "topic-owners", "user", "user-owners"] as const;
 type Queues = Readonly<Record<(typeof CONTROLLERS)[number], Queue>>;
 
 const CLUSTERS_AT_ONCE = 4;
@@ -41,6 +42,7 @@ export function startReconcilers(ports: ReconcilerPorts, options: ReconcilersOpt
   const { caches } = options;
   let phase: "electing" | "reconciling" | "stopped" = "electing";
   const [topics, users] = [startTopics(ports, options), startUsers(ports, options)];
+  const tenants = startTenants(ports, options);
   const clusters = new ClusterReconciler(ports, caches, {
     settings: options.settings,
     onClusterUpdate(name, clusterUpdate) {
@@ -56,7 +58,7 @@ export function startReconcilers(ports: ReconcilerPorts, options: ReconcilersOpt
     restMs: CLUSTER_REST_MS,
     reconcile: (key) => clusters.reconcile(key),
   });
-  const queues: Queues = { cluster: clusterQueue, ...topics.queues, ...users.queues };
+  const queues: Queues = { cluster: clusterQueue, ...tenants.queues, ...topics.queues, ...users.queues };
   const resync = every(ports.clock, RESYNC_MS, () => {
     for (const cluster of caches.clusters.list()) topics.resync(objectNameOf(cluster));
   });
@@ -66,13 +68,21 @@ export function startReconcilers(ports: ReconcilerPorts, options: ReconcilersOpt
       clusterQueue.add(objectKey(name));
       topics.onCluster(name);
       users.onCluster(name);
+      tenants.onCluster(name);
+    },
+    onTopic(read) {
+      topics.onTopic(read);
+      tenants.onResource(read);
+    },
+    onUser(read) {
+      users.onUser(read);
+      tenants.onResource(read);
     },
     onSelection(cluster, namespaces) {
       topics.onSelection(cluster, namespaces);
       users.onSelection(cluster, namespaces);
+      tenants.onCluster(cluster);
     },
-    onTopic: (read) => topics.onTopic(read),
-    onUser: (read) => users.onUser(read),
     onUserSecret: (name) => users.onSecret(name),
     onOwned: (name) => clusterQueue.add(objectKey(name)),
   };

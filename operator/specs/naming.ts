@@ -97,6 +97,8 @@ export const namesOf = (cluster: string) => ({
   /** Of cert-manager's Certificate for a listener, and of the Secret that it fills. */
   issued: (listener: string) => `${cluster}-tls-${listener}`,
   adminSecret: `${cluster}-admin`,
+  /** ConfigMap with the limits and usage of all tenants. */
+  tenants: `${cluster}-tenant-usage`,
   /** ConfigMap with the public keys of service accounts. */
   accountKeys: `${cluster}-account-keys`,
   /** Secret with the authority that signs certificates of clients. */

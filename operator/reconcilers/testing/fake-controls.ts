@@ -14,6 +14,7 @@ import { changeConfig } from "#contract/change-config.ts";
 import { NO_BROKER_CONFIG } from "#contract/config-values.ts";
 import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { BrokerStatus, ControllerCondition, ControllerStatus } from "#contract/controller-status.ts";
+import { NO_GROUP_CONFIGS } from "#contract/group-settings.ts";
 import { changeOfUser, removalOfUser } from "#contract/managed-user.ts";
 import { NO_REPORT } from "#contract/mirror-report.ts";
 import { NO_PROMOTIONS } from "#contract/mirror.ts";
@@ -23,6 +24,7 @@ import type { MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import { NO_SECURITY, type Security, type SecurityRows, withSecurityRows } from "#contract/security.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
 import { withOwnership } from "../../../controller/machine/decide/topics-own-requested.ts";
+import { usagesOf } from "../../../controller/machine/namespace-usage.ts";
 import type { ControllerView } from "../../../controller/view.ts";
 import type { AutomaticDemotion } from "#contract/demotion.ts";
 import { PendingUpdate } from "../../inspection/pending-update.ts";
@@ -154,6 +156,11 @@ export function viewWith(
     quotas,
     promotions,
     mirrorReport: () => mirrorReport,
+    groupConfigs: NO_GROUP_CONFIGS,
+    tenancy: null,
+    get usages() {
+      return usagesOf(topics);
+    },
   };
 }
 
@@ -181,6 +188,8 @@ export class FakeControl implements ClusterControl {
   readonly cluster: ClusterName;
   promotions = NO_PROMOTIONS;
   mirrorReport = NO_REPORT;
+  /** Replaces these parts of the view. */
+  tenantFacts: Partial<Pick<ControllerView, "tenantStorage" | "tenantThrottleMs" | "groupConfigs">> = {};
   readonly requests: AdminRequest[] = [];
   readonly suspected: number[] = [];
   readonly recovered: number[] = [];
@@ -230,12 +239,13 @@ export class FakeControl implements ClusterControl {
   }
 
   #view(): ControllerView {
-    return viewWith(this.#status, {
+    const view = viewWith(this.#status, {
       security: this.#security,
       quotas: this.#quotas,
       promotions: this.promotions,
       mirrorReport: this.mirrorReport,
     });
+    return Object.assign(view, this.tenantFacts, { tenancy: this.options.tenancy ?? null });
   }
 
   status(): ControllerStatus {
