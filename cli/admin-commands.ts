@@ -7,6 +7,7 @@ import { reassignCommand } from "./reassign/command.ts";
 import { brokerIds, collect, adminCommand as command, partitionOption, integerIn } from "./terminal/command-options.ts";
 import { schemasCommand } from "./schemas/command.ts";
 import { setAsideCommand } from "./set-aside/command.ts";
+import { tenantsCommand } from "./tenants/command.ts";
 import { transactionsCommand } from "./transactions/command.ts";
 
 const PARTITIONS_MAX = 100_000;
@@ -148,6 +149,7 @@ export const adminCommands = (): Command[] => [
   usersCommand(),
   aclsCommand(),
   quotasCommand(),
+  tenantsCommand(),
   schemasCommand(),
   backupCommand(),
   mirrorCommand(),

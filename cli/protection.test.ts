@@ -22,6 +22,7 @@ const HARMLESS = {
   users: ["list", "create"],
   acls: ["list"],
   quotas: ["list"],
+  tenants: ["list"],
   schemas: ["list", "show", "register", "check", "copy", "usage"],
   backup: ["list", "verify", "pin", "restore-topic"],
   mirror: ["status", "wait-group", "verify"],

@@ -60,6 +60,7 @@ export const EXAMPLES: readonly string[] = [
   "tidemark quotas list",
   "tidemark quotas set --user alice producer_byte_rate=1000000",
   "tidemark quotas remove --user alice",
+  "tidemark tenants list --cluster kafka/main",
   "tidemark schemas list",
   "tidemark schemas list --url http://localhost:8081",
   "tidemark schemas show orders-value 2 --schema-only",

@@ -237,6 +237,11 @@ const cli: readonly Layer[] = [
     ],
     hint: "the checks read resources and ask brokers, and change nothing",
   },
+  {
+    path: "cli/tenants",
+    may: [...commands, "cli/kubernetes-status", "operator/adapters/kubernetes", "operator/ports", "operator/specs"],
+    hint: "the command reads the operator's reports from the API server",
+  },
   { path: "cli/reassign", may: [...commands, "common/planner"], hint: commandHint },
   {
     path: "cli",
