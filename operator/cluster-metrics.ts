@@ -7,9 +7,11 @@ import { addMoveMetrics } from "./move-metrics.ts";
 import type { ClusterOverview } from "./ports/cluster-overview.ts";
 import { millisecondsOf } from "./resources/duration.ts";
 import { DEFAULT_TOPIC_DELETION_DELAY } from "./resources/topic-deletion.ts";
+import { addTenantMetrics } from "./tenant-metrics.ts";
 
 /** A cluster whose controller runs here. */
-export type MeasuredCluster = Pick<SupervisedController, "cluster" | "lastOverview" | "heap" | "restarts">;
+export type MeasuredCluster = Pick<SupervisedController, "cluster" | "lastOverview" | "heap" | "restarts"> &
+  Partial<Pick<SupervisedController, "lastTenants">>;
 
 const CONDITIONS = ["starting", "active", "storeUnreachable", "blocked", "recovering", "ended"] as const;
 
@@ -87,6 +89,9 @@ export function addControllerMetrics(metrics: Metrics, clusters: () => Iterable<
   addMoveMetrics(metrics, overviews);
   addDemotionMetrics(metrics, overviews);
   addMirrorReportMetrics(metrics, overviews);
+  addTenantMetrics(metrics, () =>
+    Array.from(clusters(), (one) => ({ labels: labelsOf(one), tenants: one.lastTenants ?? [] })),
+  );
   addHostingMetrics(metrics, clusters);
 }
 

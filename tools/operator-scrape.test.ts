@@ -22,6 +22,7 @@ const metrics = new OperatorMetrics(
       {
         cluster: world.control.cluster,
         lastOverview: await world.control.overview(),
+        lastTenants: (await world.control.read("tenants"))?.tenants ?? [],
         heap: { usedBytes: 1, limitBytes: 2 },
         restarts: { outOfMemory: 0, standstill: 0, bug: 0, requested: 0 },
       },
@@ -48,8 +49,17 @@ afterAll(async () => {
 });
 
 test("a scrape of the operator has every metric of its own that an alert or a panel names", async () => {
-  // Only a Cluster with backup and a stalled resource have their series.
-  await world.start({ objectStore: { bucket: "history", credentials: { secretName: "s3" } }, backup: {} });
+  // Only a Cluster with backup, a stalled resource and a tenant with limits have their series.
+  const limits = [{ maxPartitions: 5, maxStorage: "1Gi", totalQuotas: { producerByteRate: 1, consumerByteRate: 1 } }];
+  await world.start({
+    objectStore: { bucket: "history", credentials: { secretName: "s3" } },
+    backup: {},
+    allowedNamespaces: { from: "All", limits },
+  });
+  const clusterRef = { name: "shop", namespace: "apps" };
+  world.kubernetes.put(topicObject({ clusterRef }, { namespace: "team", name: "team.orders" }));
+  const storage = { usedBytes: 1, bytesInPerSecond: 0, bytesOutPerSecond: 0, verdict: "ok" } as const;
+  world.control.tenantFacts = { tenantStorage: () => new Map([["team", storage]]) };
   const waiting = { reason: "WaitingForBrokers", message: "broker 1 does not support backup" };
   world.control.set({ backup: { settings: DEFAULT_BACKUP_SETTINGS, conflict: null, progress: null, waiting } });
   // The same holds for a broker that is down, demoted or suspect, for reported load, and for a mirror.

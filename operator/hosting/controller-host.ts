@@ -109,9 +109,9 @@ export class ControllerHost implements ClusterControls {
     await Promise.all(this.clusters.map((one) => one.settled));
   }
 
-  /** All controllers, with their `lastOverview` refreshed. */
+  /** All controllers, with their `lastOverview` and `lastTenants` refreshed. */
   async measured(): Promise<readonly SupervisedController[]> {
-    await within(this.#ports.clock, SCRAPE_MS_MAX, Promise.all(this.clusters.map((one) => one.overview())));
+    await within(this.#ports.clock, SCRAPE_MS_MAX, Promise.all(this.clusters.map((one) => one.measure())));
     return this.clusters;
   }
 

@@ -21,6 +21,7 @@ import {
   type ClusterQuestions,
   EMPTY_UPDATE,
 } from "../ports/cluster-overview.ts";
+import type { TenantOverview } from "../ports/tenant-overview.ts";
 import { isLarge } from "./cluster-size.ts";
 import {
   type AnswerTo,
@@ -76,6 +77,8 @@ export class SupervisedController implements ClusterControl {
   hasStarted = false;
   /** What the controller said last. */
   lastOverview = blankOverview("starting");
+  /** As of the last `measure`. */
+  lastTenants: readonly TenantOverview[] = [];
   readonly #ports: SupervisorPorts;
   readonly #supervision: Supervision;
   readonly #logger: Logger;
@@ -182,6 +185,12 @@ export class SupervisedController implements ClusterControl {
     this.lastOverview =
       (await this.#call("overview")) ?? blankOverview(this.condition === "ended" ? "ended" : "starting");
     return this.lastOverview;
+  }
+
+  /** Refreshes what the metrics read. */
+  async measure(): Promise<void> {
+    const [, answer] = await Promise.all([this.overview(), this.read("tenants")]);
+    this.lastTenants = answer?.tenants ?? [];
   }
 
   read<Name extends keyof ClusterQuestions>(question: Name, ...about: Parameters<ClusterQuestions[Name]>) {

@@ -2,10 +2,11 @@ import type { Dashboard } from "@grafana/grafana-foundation-sdk/dashboard";
 import { broker } from "./broker.ts";
 import { cluster } from "./cluster.ts";
 import { controller } from "./controller.ts";
+import { tenant } from "./tenant.ts";
 import { topic } from "./topic.ts";
 
 /** The dashboards that the chart ships, by file name. */
-export const dashboards: Readonly<Record<string, Dashboard>> = { broker, cluster, controller, topic };
+export const dashboards: Readonly<Record<string, Dashboard>> = { broker, cluster, controller, tenant, topic };
 
 interface Panel {
   readonly title?: string;

@@ -13,8 +13,8 @@ const everyQuery = Object.entries(dashboards).flatMap(([name, dashboard]) =>
   queriesOf(dashboard).map(({ panel, query }) => ({ where: `${name}: ${panel}`, query })),
 );
 
-test("there are dashboards of cluster, topic, broker and controller, and none without queries", () => {
-  expect(Object.keys(dashboards).sort()).toEqual(["broker", "cluster", "controller", "topic"]);
+test("there are dashboards of cluster, topic, tenant, broker and controller, and none without queries", () => {
+  expect(Object.keys(dashboards).sort()).toEqual(["broker", "cluster", "controller", "tenant", "topic"]);
   for (const dashboard of Object.values(dashboards)) expect(queriesOf(dashboard).length).toBeGreaterThan(10);
 });
 

@@ -2,7 +2,7 @@ import type { Dashboard } from "@grafana/grafana-foundation-sdk/dashboard";
 import { metricsIn, type Rule } from "../rules/rule-file.ts";
 import { queriesOf } from "./all.ts";
 
-/** What a dashboard's variables stand for: namespace, cluster, and patterns for `pod` and `topic`. */
+/** What a dashboard's variables stand for: namespace, cluster, and patterns for `pod`, `topic` and `tenant`. */
 export type Chosen = Readonly<Record<string, string>>;
 
 /** What a query gave. */

@@ -44,6 +44,7 @@ import { MeasuredStore } from "../../broker/remote/store/measured-store.ts";
 import { addTieringMetrics } from "../../broker/tiering/tiering-metrics.ts";
 import { addControllerMetrics, type MeasuredCluster } from "../../operator/cluster-metrics.ts";
 import { type MeasuredOperator, OperatorMetrics } from "../../operator/metrics.ts";
+import { NO_USAGE } from "../../operator/ports/tenant-overview.ts";
 import { brokerWith, overviewWith, SLOW_DISK } from "../../operator/reconcilers/testing/fake-controls.ts";
 import { addResourceMetrics } from "../../operator/resource-metrics.ts";
 import { addSecurityMetrics } from "../../operator/security-metrics.ts";
@@ -170,9 +171,12 @@ function overviewWithAllSeries(): MeasuredCluster["lastOverview"] {
 /** The metrics that an operator with one cluster shows of it. */
 function clusterMetrics(): Metrics {
   const metrics = new Metrics();
+  const totalQuotas = { producer_byte_rate: 1, consumer_byte_rate: 1 };
+  const limits = { maxPartitions: 1, maxStorageBytes: 1, totalQuotas };
   const cluster: MeasuredCluster = {
     cluster: { namespace: "shop", name: "log" },
     lastOverview: overviewWithAllSeries(),
+    lastTenants: [{ namespace: "billing", limits, usage: NO_USAGE }],
     heap: { usedBytes: 0, limitBytes: 0 },
     restarts: { outOfMemory: 0, standstill: 0, bug: 0, requested: 0 },
   };

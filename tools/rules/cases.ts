@@ -1,6 +1,7 @@
 import { broker, type Case, cluster, controller, managed, other } from "./case.ts";
 import { degradationCases } from "./degradation-cases.ts";
 import { eventLoopCases } from "./event-loop-cases.ts";
+import { tenantCases } from "./tenant-cases.ts";
 import { topicDeletionCases } from "./topic-deletion-cases.ts";
 
 const electedUncleanly = "tidemark_controller_partitions_elected_uncleanly";
@@ -8,6 +9,7 @@ const electedUncleanly = "tidemark_controller_partitions_elected_uncleanly";
 export const cases: readonly Case[] = [
   ...degradationCases,
   ...eventLoopCases,
+  ...tenantCases,
   ...topicDeletionCases,
   {
     alert: "TidemarkPartitionsOffline",

@@ -40,6 +40,7 @@ const OTHER_PROGRAMS = [
 const SELECTED: Readonly<Record<string, readonly string[]>> = {
   api: ["Produce", "Fetch"],
   condition: ["active"],
+  direction: ["produce", "fetch"],
   name: ["tidemark-operator"],
   result: ["error"],
   role: ["leader"],
@@ -50,7 +51,7 @@ const SELECTED: Readonly<Record<string, readonly string[]>> = {
 const panelQueries = Object.values(dashboards)
   .flatMap(queriesOf)
   .map(({ query }) => query.replaceAll("$__rate_interval", "5m"))
-  .map((query) => withVariables(query, { ...OWN_CLUSTER, pod: ".*", topic: ".*" }));
+  .map((query) => withVariables(query, { ...OWN_CLUSTER, pod: ".*", topic: ".*", tenant: ".*" }));
 const queried = new Set([...panelQueries, ...readRules().map(({ expr }) => expr)].flatMap(metricsIn));
 const metrics = knownMetrics()
   .flatMap((family) => seriesOf(family).map((name) => ({ ...family, name })))

@@ -597,6 +597,19 @@ groups:
           summary: '{{ $labels.resource_namespace }}: a {{ $labels.kind }} of {{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }} is stalled ({{ $labels.reason }})'
           description: 'The operator cannot apply the resource until the cause is corrected.'
           runbook_url: RUNBOOKS/tidemark-resource-stalled.md
+      - alert: TidemarkTenantStorageHigh
+        # The size is unknown while a partition has not been reported, but the last restriction still applies.
+        expr: |-
+          max by (tidemark_namespace, tidemark_cluster, tenant) (tidemark_controller_tenant_storage_bytes)
+          / max by (tidemark_namespace, tidemark_cluster, tenant) (tidemark_controller_tenant_storage_limit_bytes) >= 0.8
+          or max by (tidemark_namespace, tidemark_cluster, tenant) (tidemark_controller_tenant_storage_restriction) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: tenant {{ $labels.tenant }} uses 80 % or more of its storage budget'
+          description: 'Writes to its topics are throttled near the budget, and rejected above it.'
+          runbook_url: RUNBOOKS/tidemark-tenant-storage-high.md
       - alert: TidemarkTopicDeletionPending
         # The wait hides the rename of a Topic, in which the old resource is pruned before the new one is applied.
         # Only traffic after the Topic's deletion counts as use. A topic counts as empty only if every partition says so.

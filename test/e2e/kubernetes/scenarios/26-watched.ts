@@ -37,6 +37,7 @@ const ABSENT = Object.values({
   ],
   controllerThread: ["controller_heap_"],
   consumerGroup: ["group_lag_records"],
+  tenant: ["tenant_", "controller_tenant_"],
   blockedDeadLetters: ["share_waiting_dead_letters"],
 }).flat();
 const isAbsent = (metric: string): boolean => ABSENT.some((prefix) => metric.startsWith(`tidemark_${prefix}`));
@@ -71,7 +72,7 @@ async function use(context: Context): Promise<void> {
 }
 
 async function asked({ cluster }: Context, { address }: Prometheus) {
-  const chosen = { namespace: cluster.namespace, cluster: cluster.name, pod: ".*", topic: ".*" };
+  const chosen = { namespace: cluster.namespace, cluster: cluster.name, pod: ".*", topic: ".*", tenant: ".*" };
   const panels = await evaluateDashboards(address, Object.values(dashboards), chosen);
   return { panels, rules: await evaluateRules(address, readRules()) };
 }
