@@ -7,6 +7,7 @@ import { abilitiesOf } from "#contract/abilities.ts";
 import { CONTRACT_VERSION, type Refused, type Registration } from "#contract/control.ts";
 import { ANNOUNCE_PATH, KAFKA_PATH, PEER_VIEW_PATH, REPAIR_PATH, REPLICATION_PATH } from "#contract/internal-routes.ts";
 import { ECHO_PATH } from "#contract/wait-report.ts";
+import { DECLARE_SCHEMA_PATH, type SchemaDeclaration } from "#contract/schema-declaration.ts";
 import type { ByteStream, ExchangeServer } from "#ports/network.ts";
 import type { BrokerPorts, BrokerSetup } from "./broker-setup.ts";
 import { ControlSession, type Directive } from "./control/control-session.ts";
@@ -139,6 +140,12 @@ export class Broker {
       onPost: async (path, body) => {
         if (path === ECHO_PATH) return { status: 200, body };
         if (path === PEER_VIEW_PATH && this.#running !== null) return this.#running.suspension.respond(body);
+        if (path === DECLARE_SCHEMA_PATH) {
+          const registry = this.#isServing ? this.#running?.context.registry : undefined;
+          if (registry === undefined) return { status: 503, body: { error: "this broker serves no schema registry" } };
+          // The fields are not checked: the sender has the cluster's token, and has validated the resource.
+          return { status: 200, body: await registry.declare(body as SchemaDeclaration) };
+        }
         if (path !== ANNOUNCE_PATH) return { status: 404, body: { error: `no endpoint at ${path}` } };
         const announcement = parseAnnouncement(body);
         if (announcement === null)

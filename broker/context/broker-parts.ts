@@ -5,6 +5,7 @@ import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
 import type { SlabPool } from "#base/slab-pool.ts";
 import type { SchemaRegistry } from "#contract/registry.ts";
+import type { DeclarationResult, SchemaDeclaration } from "#contract/schema-declaration.ts";
 import type { CpuDemand } from "../fetch-sessions/fetch-moderator.ts";
 import type { Service } from "../tasks/services.ts";
 import type { BackupService } from "../backup/backup-service.ts";
@@ -24,6 +25,8 @@ import type { SetAsideRecords } from "../set-aside/set-aside-records.ts";
 export interface HostedRegistry extends SchemaRegistry, Service {
   /** Executes a request that another broker has forwarded. */
   respond(message: Uint8Array): Promise<Uint8Array>;
+  /** Applies a Schema resource. */
+  declare(declaration: SchemaDeclaration): Promise<DeclarationResult>;
 }
 
 /** What a broker's context is made of: the broker hands it in when it starts. */

@@ -103,6 +103,8 @@ export interface Config extends OfSubject {
   /** The scope has no level of its own. Only version 0.4.0 reads `level` then. */
   readonly inheritsLevel?: boolean | undefined;
   readonly normalize?: boolean | undefined;
+  /** A Schema resource of this namespace has set the level, in place of the subject's own level `replaced`. */
+  readonly declared?: { readonly namespace: string; readonly replaced?: CompatibilityLevel | undefined } | undefined;
 }
 
 interface Mode extends OfSubject {
@@ -212,6 +214,7 @@ const entryShape = tagged("kind", {
     scope: text,
     level: oneOf(...compatibilityLevels),
     inheritsLevel: optional(flag),
+    declared: optional(object({ namespace: text, replaced: optional(oneOf(...compatibilityLevels)) })),
     normalize: optional(flag),
     madeIn,
   }),

@@ -1,5 +1,6 @@
 import type { RegistryFailure, RegistryOperation, RequestOf } from "#contract/registry.ts";
 import * as administration from "./administration.ts";
+import { declareLevel } from "./declared-level.ts";
 import { deleteSubject, deleteVersion } from "./deletion.ts";
 import type { Execution, Outcome } from "./execution.ts";
 import * as reads from "./reads.ts";
@@ -20,6 +21,7 @@ const operations: Operations = {
   checkCompatibility,
   deleteSubject,
   deleteVersion,
+  declareLevel,
 };
 
 /** A broker of a later version may send other operations. */

@@ -1,7 +1,9 @@
 import { expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
+import { ABILITIES } from "#contract/abilities.ts";
 import { fixedConfigOf, SCHEMAS_TOPIC } from "#contract/internal-topics.ts";
 import type { RegistryRequest, RegistryResponse } from "#contract/registry.ts";
+import { ADMINISTRATOR_ACLS } from "#contract/schema-declaration.ts";
 import { forwardSchemaRequest } from "#protocol/apis/32041-forward-schema-request.ts";
 import type { AskBroker } from "#protocol/question.ts";
 import { inlineSchemaWorker } from "#schemas/jobs.ts";
@@ -106,4 +108,22 @@ test.each<RegistryRequest>([
   const { logEnd } = replica;
   expect(await deliver(attempts[0]!)).toMatchObject({ ok: false, retry: "unchanged" });
   expect(replica.logEnd).toBe(logEnd);
+});
+
+test("a Schema reaches no leader while a broker of 0.7.0 is registered, or a restore is pending", async () => {
+  const { broker, service } = start();
+  broker.addTopic({ ...TOPIC, leader: 2 });
+  let sent = 0;
+  broker.ask = (async () => (sent++, { kind: "unsent" })) as AskBroker;
+  const register = (abilities: readonly string[]): void =>
+    broker.apply({ brokers: broker.image.brokers().map((row) => ({ ...row, abilities })) });
+  const tenant = { namespace: "shop", acls: ADMINISTRATOR_ACLS };
+  const declaration = { subject: "a", schemaType: "AVRO", versions: [{ schema: '"int"' }], ...tenant } as const;
+  register([]);
+  expect((await service.declare(declaration)).problem?.kind).toBe("oldBrokers");
+  const response = await service.ask({ operation: "listSubjects" }, { principal: "", host: "", tenant });
+  expect(response).toMatchObject(unavailable("older version"));
+  register(ABILITIES);
+  broker.apply({ restore: { phase: "resolving" } });
+  expect([(await service.declare(declaration)).problem?.kind, sent]).toEqual(["restore", 0]);
 });

@@ -1,6 +1,7 @@
 import type { AttemptStamp } from "#base/attempt-fence.ts";
 import { sleep } from "#base/clock.ts";
 import { NO_EPOCH } from "#base/ids.ts";
+import { can, TENANT_LIMITS } from "#contract/abilities.ts";
 import { isUserTopic, SCHEMAS_TOPIC } from "#contract/internal-topics.ts";
 import { lossResultOf } from "#contract/loss-check.ts";
 import {
@@ -14,6 +15,12 @@ import {
 } from "#contract/registry.ts";
 import { isPending } from "#contract/restore.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
+import {
+  DECLARATION_MS_MAX,
+  type DeclarationResult,
+  OLD_BROKERS,
+  type SchemaDeclaration,
+} from "#contract/schema-declaration.ts";
 import { forwardSchemaRequest } from "#protocol/apis/32041-forward-schema-request.ts";
 import type { SchemaWorker } from "#schemas/job-types.ts";
 import type { StatePool } from "../client-state/state-pool.ts";
@@ -22,6 +29,7 @@ import type { BrokerContext } from "../context/context.ts";
 import { LedPartitions } from "../coordination/led-partitions.ts";
 import { leaderOf, unlessMoved } from "../peers/partition-leader.ts";
 import { subjectAccessOf } from "../security/subject-access.ts";
+import { declare } from "./declaration.ts";
 import { isKnownOperation, orFailure } from "./execute.ts";
 import { type LeaderResponse, RegistryPartition, type RegistryPorts, unavailable } from "./registry-partition.ts";
 import { checkSubmitted } from "./submission.ts";
@@ -39,6 +47,7 @@ const REPEATABLE_CHANGES: readonly string[] = [
   "setMode",
   "acceptLoss",
   "deleteContext",
+  "declareLevel",
 ];
 
 export interface RegistryParts {
@@ -110,6 +119,21 @@ export class RegistryService implements HostedRegistry {
     }
   }
 
+  async declare(declaration: SchemaDeclaration): Promise<DeclarationResult> {
+    const { clock, image } = this.#broker;
+    if (!image.brokers().every((row) => can(row, TENANT_LIMITS))) return OLD_BROKERS;
+    if (isPending(image.restore) || this.#topic()?.restore !== undefined) {
+      return { problem: { kind: "restore", message: "The registry's schemas have not been restored yet." } };
+    }
+    const { namespace, acls } = declaration;
+    // An ACL can name only users and groups.
+    const caller = { principal: `Namespace:${namespace}`, host: "", tenant: { namespace, acls } };
+    const untilMs = clock.monotonic() + DECLARATION_MS_MAX;
+    return declare(declaration, async (request) =>
+      clock.monotonic() < untilMs ? this.ask(request, caller) : unavailable("it responds too slowly; retry"),
+    );
+  }
+
   async respond(message: Uint8Array): Promise<Uint8Array> {
     // The fields are not checked: only brokers of the cluster send them.
     return encode(await this.#respondHere(decode<Forwarded>(message)));
@@ -123,6 +147,10 @@ export class RegistryService implements HostedRegistry {
     const leader = leaderOf(broker, topic.topicId, 0);
     if (leader === null || leader === "gone") return unavailable(`${SCHEMAS_TOPIC} has no leader; retry`, "unchanged");
     if (leader === broker.brokerId) return this.#respondHere(forwarded);
+    // A leader of 0.7.0 would ignore the namespace's ACLs.
+    if (forwarded.caller.tenant !== undefined && !can(broker.image.broker(leader) ?? {}, TENANT_LIMITS)) {
+      return unavailable("its leader runs an older version; upgrade it");
+    }
     const body = { message: encode(forwarded) };
     const lane = laneOf(forwarded.request);
     const asking = broker.ask(leader, {

@@ -48,10 +48,11 @@ export function setNormalize(execution: Execution, request: RequestOf<"setNormal
   const { normalize } = request;
   const level = state.level(scope);
   const inheritsLevel = state.ownLevel(scope) === undefined;
+  const declared = state.ownConfig(scope)?.declared;
   const madeIn = madeInOf(execution, "AlterConfigs", scope);
   return {
     body: { compatibility: level, normalize },
-    changes: [put({ kind: "level", scope, level, inheritsLevel, normalize, madeIn })],
+    changes: [put({ kind: "level", scope, level, inheritsLevel, normalize, madeIn, declared })],
   };
 }
 
@@ -66,7 +67,9 @@ export function setConfig(execution: Execution, request: RequestOf<"setConfig">)
   const isProducer = isSubject(scope) && !access.sees(scope, "AlterConfigs") && access.sees(scope, "Write");
   if (isProducer && state.level(scope) === level) return { body };
   requireWritable(execution, alterableScope(execution, subject));
-  if (state.ownLevel(scope) === level && normalize === stored) return { body };
+  // A Schema's level is stored again without `declared`, so that the Schema cannot weaken it any more.
+  const isDeclared = state.ownConfig(scope)?.declared !== undefined;
+  if (state.ownLevel(scope) === level && normalize === stored && !isDeclared) return { body };
   const madeIn = madeInOf(execution, "AlterConfigs", scope);
   return { body, changes: [put({ kind: "level", scope, level, normalize, madeIn })] };
 }

@@ -1,8 +1,8 @@
 import { expect, test } from "@jest/globals";
-import type { RegistryAccess } from "#contract/registry.ts";
+import { type RegistryAccess, topicOfSubject } from "#contract/registry.ts";
 import { TestBroker } from "../testing/test-broker.ts";
 import type { AuthorizationMode } from "./access-control.ts";
-import { subjectAccessOf, topicOfSubject } from "./subject-access.ts";
+import { subjectAccessOf } from "./subject-access.ts";
 
 function producerOfOrders(mode: AuthorizationMode): { access: RegistryAccess; denials(): number } {
   const broker = new TestBroker({ authorization: { superUsers: [], mode } });

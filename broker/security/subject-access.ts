@@ -1,6 +1,12 @@
 import { CLUSTER_NAME, type Operation } from "#contract/acls.ts";
 import { isShared } from "#contract/conditional-acls.ts";
-import type { CreatorLookup, RegistryAccess, RegistryCaller, SubjectOperation } from "#contract/registry.ts";
+import {
+  type CreatorLookup,
+  type RegistryAccess,
+  type RegistryCaller,
+  type SubjectOperation,
+  topicOfSubject,
+} from "#contract/registry.ts";
 import { type AccessControl, Client, type Refused } from "./access-control.ts";
 import { Rights, type TopicLookup } from "./authorizer.ts";
 import { VerdictBudget } from "./verdict-budget.ts";
@@ -16,11 +22,6 @@ const topicOperations: Readonly<Record<SubjectOperation, Operation>> = {
 };
 
 const UNRESTRICTED: RegistryAccess = { may: () => true, sees: () => true, mayAlterCluster: true };
-
-/** The topic name whose ACLs apply to a subject: `T` for `T-key` and `T-value` in any context, else its own name. */
-export function topicOfSubject(subject: string): string {
-  return subject.replace(/^:\.[^:]*:/, "").replace(/(?<=.)-(?:key|value)$/s, "");
-}
 
 interface Host {
   /** Null in a cluster without authorization. */

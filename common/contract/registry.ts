@@ -142,6 +142,8 @@ export interface RegistryOperations {
   deleteContext: OfSubject;
   /** DELETE /schemas/loss */
   acceptLoss: Record<never, never>;
+  /** Sets the level of a Schema resource, or removes it. It has no route. The body is a `DeclaredLevelBody`. */
+  declareLevel: OfSubject & { readonly namespace: string; readonly level?: CompatibilityLevel | undefined };
 }
 
 export type RegistryOperation = keyof RegistryOperations;
@@ -161,6 +163,7 @@ const changes: readonly RegistryOperation[] = [
   "setNormalize",
   "acceptLoss",
   "deleteContext",
+  "declareLevel",
 ];
 
 export const changesRegistry = (request: RegistryRequest): boolean => changes.includes(request.operation);
@@ -183,6 +186,20 @@ export interface VersionBody extends SchemaBody {
   readonly id: number;
   /** Omitted unless the version is soft-deleted. */
   readonly deleted?: true;
+}
+
+export interface DeclaredLevelBody {
+  /** The level in effect afterwards. */
+  readonly level: CompatibilityLevel;
+  /** False if the requested level would weaken `level`. */
+  readonly isAllowed: boolean;
+  /** The registry may have lost records, so a version that it lacks may have existed. */
+  readonly mayLackSchemas: boolean;
+}
+
+/** The topic name whose ACLs apply to a subject: `T` for `T-key` and `T-value` in any context, else its own name. */
+export function topicOfSubject(subject: string): string {
+  return subject.replace(/^:\.[^:]*:/, "").replace(/(?<=.)-(?:key|value)$/s, "");
 }
 
 /** What one subject or context stores. */

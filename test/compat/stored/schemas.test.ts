@@ -23,6 +23,12 @@ test.each([WRITERS[0], "dcda1dd", "4fb9bcd", "4770da8", "69ca4b0f"] as const)(
   },
 );
 
+test("a Schema's level keeps its namespace, and the level that it has replaced", async () => {
+  const { scene } = await load(fixtureOf(WRITERS[0], "declared-level.json"));
+  const levelFor = (namespace: string) => scene.ask({ operation: "declareLevel", subject: "orders", namespace });
+  expect([await levelFor("other"), await levelFor("shop")]).toMatchObject([{ level: "FULL" }, { level: "FORWARD" }]);
+});
+
 test("an accepted loss, the setting normalize and ranges of deleted ids are kept", async () => {
   const { scene } = await load(fixtureOf(WRITERS[0], "schema-additions.json"));
   expect(await scene.textOf(1)).toBe(40403);

@@ -21,10 +21,12 @@ export const queryParameters = {
 export type QueryParameter = keyof typeof queryParameters;
 
 /** One route of Confluent's REST API. Each path parameter sets the request's field of the same name. */
+export type RoutedOperation = Exclude<RegistryOperation, "declareLevel">;
+
 export interface Endpoint {
   readonly method: Route["method"];
   readonly path: string;
-  readonly operation: RegistryOperation;
+  readonly operation: RoutedOperation;
   readonly summary: string;
   readonly query: readonly QueryParameter[];
   /** The response is the schema's text alone. */
@@ -32,7 +34,7 @@ export interface Endpoint {
 }
 
 /** `route` is a method and a path. */
-function endpoint<Operation extends RegistryOperation>(
+function endpoint<Operation extends RoutedOperation>(
   route: `${Route["method"]} /${string}`,
   [operation, ...query]: readonly [Operation, ...(QueryParameter & keyof RegistryOperations[Operation])[]],
   summary: string,

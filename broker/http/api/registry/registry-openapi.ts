@@ -1,7 +1,7 @@
-import { compatibilityLevels, type RegistryOperation, registryModes, schemaTypes } from "#contract/registry.ts";
+import { compatibilityLevels, registryModes, schemaTypes } from "#contract/registry.ts";
 import { REGISTRY_TYPE } from "../media-types.ts";
 import { content, inPath, inQuery, type Json, type OpenApiPart, ref } from "../openapi.ts";
-import { type Endpoint, endpoints, hasBody, queryParameters } from "./endpoints.ts";
+import { type Endpoint, endpoints, hasBody, queryParameters, type RoutedOperation } from "./endpoints.ts";
 
 const string: Json = { type: "string" };
 const integer: Json = { type: "integer" };
@@ -32,7 +32,7 @@ const schemas: Record<string, Json> = {
   Mode: object({ mode: oneOf(registryModes) }),
 };
 
-const results: Readonly<Record<RegistryOperation, Json>> = {
+const results: Readonly<Record<RoutedOperation, Json>> = {
   register: ref("Version"),
   lookUp: ref("Version"),
   checkCompatibility: object({ is_compatible: boolean }, { messages: listOf(string) }),

@@ -1,0 +1,58 @@
+import type { CompatibilityLevel, DeclaredLevelBody, RequestOf } from "#contract/registry.ts";
+import { type Change, put, remove } from "./entries.ts";
+import { authorize, type Execution, madeInOf, type Outcome, requireWritable } from "./execution.ts";
+import { reject } from "./rejection.ts";
+import { contextOf, prefixOf, subjectOf } from "./subjects.ts";
+
+/** Whether `level` makes every check of `required`. BACKWARD and FORWARD do not include each other. */
+function includes(level: CompatibilityLevel, required: CompatibilityLevel): boolean {
+  if (required === "NONE") return true;
+  const [direction, requiredDirection] = [level, required].map((one) => one.replace("_TRANSITIVE", ""));
+  const isDeepEnough = level.endsWith("_TRANSITIVE") || !required.endsWith("_TRANSITIVE");
+  return isDeepEnough && (direction === requiredDirection || direction === "FULL");
+}
+
+/**
+ * A namespace's Schema may change the level that it has set before, but never weakens a level that was set in any other
+ * way. If an administrator raises an inherited level later, the Schema's weaker level is removed.
+ */
+export function declareLevel(execution: Execution, request: RequestOf<"declareLevel">): Outcome {
+  const { state, access } = execution;
+  const { namespace } = request;
+  const scope = subjectOf(request.subject);
+  authorize(execution, "Write", scope);
+  const config = state.ownConfig(scope);
+  const isDeclared = config?.declared?.namespace === namespace;
+  const replaced = isDeclared ? config.declared?.replaced : state.ownLevel(scope);
+  const context = prefixOf(contextOf(scope));
+  const required = replaced ?? state.ownLevel(context) ?? state.ownLevel("");
+  const isAllowed = request.level === undefined || required === undefined || includes(request.level, required);
+  const declared = isAllowed && request.level !== replaced ? request.level : undefined;
+  const level = declared ?? replaced ?? state.level(context);
+  const body: DeclaredLevelBody = { level, isAllowed, mayLackSchemas: state.mayLackSchemas };
+  const isStored = isDeclared ? config.level === declared : declared === undefined;
+  if (isStored) return { body };
+  if (declared !== undefined) {
+    const mayStore = access.sees(scope, "AlterConfigs") && !state.mode(scope).startsWith("READONLY");
+    // As for a producer: the level that is in effect needs no permission, and is then not stored.
+    if (!mayStore && level === state.level(scope)) return { body };
+    authorize(execution, "AlterConfigs", scope);
+  }
+  requireWritable(execution, scope);
+  if (state.mode(scope) === "IMPORT") reject("notPermitted", `Subject ${scope} is in import mode.`);
+  const inheritsLevel = (declared ?? replaced) === undefined;
+  const normalize = config?.normalize;
+  const change: Change =
+    config !== undefined && inheritsLevel && normalize === undefined
+      ? remove(config)
+      : put({
+          kind: "level",
+          scope,
+          level,
+          normalize,
+          madeIn: madeInOf(execution, "AlterConfigs", scope),
+          ...(inheritsLevel && { inheritsLevel }),
+          ...(declared !== undefined && { declared: { namespace, replaced } }),
+        });
+  return { body, changes: [change] };
+}
