@@ -3,7 +3,7 @@ import type { KubernetesObject } from "./ports/kubernetes.ts";
 import type { Condition } from "./resources/conditions.ts";
 
 /** The cached objects of a kind. A standby watches them too, so these metrics continue through a failover. */
-export type CachedResources = (kind: "Cluster" | "Topic" | "User") => Iterable<KubernetesObject>;
+export type CachedResources = (kind: "Cluster" | "Topic" | "User" | "Schema") => Iterable<KubernetesObject>;
 
 const conditionsOf = (object: KubernetesObject): readonly Condition[] =>
   (object["status"] as { conditions?: readonly Condition[] } | undefined)?.conditions ?? [];
@@ -18,9 +18,9 @@ function clusterLabelsOf(object: KubernetesObject): Labels {
 
 /** Conditions that need an administrator. Topics and Users are counted, not named: there may be many thousands. */
 export function addResourceMetrics(metrics: Metrics, resources: CachedResources): void {
-  metrics.gauge("tidemark_stalled_resources", "Clusters, Topics and Users whose Stalled condition is True.", () => {
+  metrics.gauge("tidemark_stalled_resources", "Clusters, Topics, Users and Schemas that are Stalled.", () => {
     const samples = new Map<string, Sample>();
-    for (const kind of ["Cluster", "Topic", "User"] as const) {
+    for (const kind of ["Cluster", "Topic", "User", "Schema"] as const) {
       for (const object of resources(kind)) {
         const stalled = conditionsOf(object).find(({ type, status }) => type === "Stalled" && status === "True");
         if (stalled === undefined) continue;

@@ -26,6 +26,9 @@ function report(promise: string, look: () => string[]): void {
 for (const { promise, values, breaks } of checks) {
   report(promise, () => breaks({ objects: rendered(helm, values), render: (others) => rendered(helm, others), crds }));
 }
-report("Argo CD tells the health of Clusters, Topics and Users by examples/argocd/health.yaml", argocdHealthBreaks);
+report(
+  "Argo CD tells the health of Clusters, Topics, Users and Schemas by examples/argocd/health.yaml",
+  argocdHealthBreaks,
+);
 process.stdout.write(`chart-lint: ${checks.length + 1} promises, ${broken} breaks\n`);
 if (broken > 0) process.exit(1);

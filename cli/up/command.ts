@@ -49,7 +49,7 @@ function baseCommand(container: ContainerSettings | null): Command {
     )
     .option(
       "-f, --file <file>",
-      "apply this YAML file with a Cluster, its Topics and its Users; repeatable",
+      "apply this YAML file with a Cluster and its Topics, Users and Schemas; repeatable",
       collect,
       [],
     )

@@ -225,10 +225,19 @@ export class LocalCluster {
     await Promise.race([fault, this.#moves.demotions.apply()]);
     await Promise.race([fault, this.#scaleDown()]);
     const topics = await Promise.race([fault, this.#topics.apply()]);
+    const schemas = await Promise.race([fault, this.#applySchemas()]);
     await this.#scaling.rebalance();
     this.#startFault = null;
     this.#writeClusterFile();
-    return { bootstrap: this.bootstrap, api: this.#apiUrls, clientConfig, applied: [...nodes, ...topics, ...users] };
+    const applied = [...nodes, ...topics, ...users, ...schemas];
+    return { bootstrap: this.bootstrap, api: this.#apiUrls, clientConfig, applied };
+  }
+
+  async #applySchemas(): Promise<readonly Applied[]> {
+    const { schemas = [] } = this.#options.resources ?? {};
+    if (schemas.length === 0) return [];
+    const { applySchemas } = await import("./local-schemas.ts");
+    return applySchemas(schemas, this.#processes.brokers[0]!.url, this.#links);
   }
 
   #renewAccess(): Promise<readonly Applied[]> {

@@ -42,6 +42,6 @@ export function withTestSettings(
   const { cluster } = readOption("", { kind: "Cluster", spec: { replicas: 100, config } }, rules);
   const allTopics = [...(inFile?.topics ?? []), ...readTopics(topics, rules)];
   const byName = new Map(allTopics.map((topic) => [topicNameOf(topic), topic]));
-  const others = inFile ?? { cluster: null, users: [], withoutEffect: [], passedOver: [] };
+  const others = inFile ?? { cluster: null, users: [], schemas: [], withoutEffect: [], passedOver: [] };
   return { resources: { ...others, topics: [...byName.values()] }, config: cluster?.spec.config ?? {} };
 }

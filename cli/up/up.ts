@@ -20,6 +20,7 @@ import { TEST_SETTINGS_VARIABLE, type TestSettings } from "../local/test-cluster
 import { FAILED, lineFor, withCompleteAdvice } from "../terminal/exit.ts";
 import { signalListener, STOP_SIGNALS } from "../terminal/signals.ts";
 import { shellCommand } from "#base/shell-command.ts";
+import { REGISTRY_OFF } from "#contract/keys/http-keys.ts";
 import { ConsoleProcess } from "./console-process.ts";
 import { checkVolume } from "./container.ts";
 import { CLUSTER_NAME_DEFAULT } from "./directory-identity.ts";
@@ -214,6 +215,10 @@ function configOf(options: UpOptions, resources: Resources | null): BrokerSettin
   const isOnlyRegistry = options.schemas === true && options.httpPort === undefined;
   const requested = resources?.cluster?.spec.http ?? (isOnlyRegistry ? { records: false } : {});
   const http = { ...requested, ...(options.schemas === true && { schemaRegistry: {} }) };
+  const [schema] = resources?.schemas ?? [];
+  if (schema !== undefined && http.schemaRegistry === undefined) {
+    throw new TidemarkError("BAD_INPUT", `Schema ${schema.metadata.name}: ${REGISTRY_OFF}`);
+  }
   return { httpConfig: httpConfigOf(http), hasSchemaRegistry: http.schemaRegistry !== undefined };
 }
 

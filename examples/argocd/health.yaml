@@ -29,3 +29,4 @@ data:
     return health
   resource.customizations.health.tidemark.dev_Topic: *health
   resource.customizations.health.tidemark.dev_User: *health
+  resource.customizations.health.tidemark.dev_Schema: *health

@@ -2,7 +2,8 @@ import { expect, test } from "@jest/globals";
 import { nodeRandom } from "#adapters/node-random.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock, settle } from "#base/testing/fake-clock.ts";
-import type { ByteStream } from "#ports/network.ts";
+import { DECLARE_SCHEMA_PATH } from "#contract/schema-declaration.ts";
+import type { ByteStream, Network } from "#ports/network.ts";
 import { FakeBroker } from "../../controller/testing/cluster.ts";
 import { MemoryMetadata, MemoryStore } from "../../controller/testing/memory-store.ts";
 import type { ClusterControlOptions } from "../ports/cluster-control.ts";
@@ -19,12 +20,13 @@ class Fixture {
   readonly #metadata = new Map<string, MemoryMetadata>();
   storedBytes = 0;
   standstills = 0;
+  readonly network: Network = { ...QUIET_NETWORK };
   readonly host = hostInOneThread(
     {
       clock: this.clock,
       random: nodeRandom,
       logger: silent,
-      networkOf: () => QUIET_NETWORK,
+      networkOf: () => this.network,
       storesFor: ({ cluster: { name } }, thread) => {
         this.runs.push(`${name} ${thread}`);
         const metadata = this.#metadata.get(name) ?? new MemoryMetadata();
@@ -165,4 +167,22 @@ test("the Lease is left only when all controllers stand still again after a rest
     await fixture.clock.advance(10_000);
   }
   expect(fixture.standstills).toBe(1);
+});
+
+test("a Schema is sent to a live broker's internal port, and a broker of 0.7.0 has no such route", async () => {
+  const fixture = new Fixture();
+  const declaration = { subject: "a", schemaType: "AVRO", versions: [], namespace: "prod", acls: [] } as const;
+  const empty = await fixture.ensure("empty");
+  expect((await empty.declareSchema(declaration)).problem?.kind).toBe("unavailable");
+  const { control } = await fixture.start("shop");
+  const responses = [{ status: 200, body: { problem: null } }, { status: 404, body: {} }, null];
+  const sent: unknown[] = [];
+  fixture.network.post = async (address, path, body) => {
+    sent.push([address, path, body]);
+    return responses[sent.length - 1] ?? null;
+  };
+  const problems: (string | undefined)[] = [];
+  for (const _ of responses) problems.push((await control.declareSchema(declaration)).problem?.kind);
+  expect(problems).toEqual([undefined, "oldBrokers", "unavailable"]);
+  expect(sent[0]).toEqual([(await control.overview()).brokers[0]?.http, DECLARE_SCHEMA_PATH, declaration]);
 });

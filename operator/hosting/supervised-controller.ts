@@ -4,6 +4,14 @@ import type { BrokerId, ControllerEpoch } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { ControllerCondition } from "#contract/controller-status.ts";
+import {
+  DECLARATION_TIMEOUT_MS,
+  DECLARE_SCHEMA_PATH,
+  type DeclarationResult,
+  declarationResultOf,
+  registryUnavailable,
+  type SchemaDeclaration,
+} from "#contract/schema-declaration.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { Tokens } from "#ports/tokens.ts";
 import type { SilentAddress } from "../../controller/sessions/failure-detector.ts";
@@ -200,6 +208,13 @@ export class SupervisedController implements ClusterControl {
   async admin(request: AdminRequest): Promise<AdminResponse> {
     const first = await this.#call("admin", request);
     return (first === MOVING ? await this.#call("admin", request) : first) ?? NOT_RUNNING;
+  }
+
+  async declareSchema(declaration: SchemaDeclaration): Promise<DeclarationResult> {
+    const address = await this.read("registryBroker");
+    if (address === null) return registryUnavailable("no broker is registered");
+    const limit = { timeoutMs: DECLARATION_TIMEOUT_MS };
+    return declarationResultOf(await this.#network.post(address, DECLARE_SCHEMA_PATH, declaration, limit));
   }
 
   async onPost(path: string, body: unknown): Promise<{ status: number; body: unknown }> {

@@ -4,6 +4,7 @@ import { can, TENANT_LIMITS } from "#contract/abilities.ts";
 import type { AclRow } from "#contract/acls.ts";
 import type { ControllerCondition } from "#contract/controller-status.ts";
 import { relatedIdAcls } from "#contract/default-ids.ts";
+import { SCHEMAS_TOPIC } from "#contract/internal-topics.ts";
 import type { CurrentUser } from "#contract/managed-user.ts";
 import { currentQuotasOf } from "#contract/tenant-quotas.ts";
 import type { MetadataRows, TopicRow } from "#contract/rows.ts";
@@ -162,6 +163,14 @@ export class Inspector implements ClusterQuestions {
     const view = this.#view();
     const tenants = tenantsOf(view, (this.#userNamespaces ??= userNamespacesOf(view)));
     return { tenants, problems: tenants.length === 0 ? new Map() : tenantProblemsOf(view, this.#counted(view)) };
+  }
+
+  registryBroker(): ReturnType<ClusterQuestions["registryBroker"]> {
+    const view = this.#view();
+    const topic = view.topicNamed(SCHEMAS_TOPIC);
+    const leader = topic === null ? undefined : view.partitionsOf(topic.topicId)[0]?.leader;
+    const live = view.standing().brokers.filter(({ isFenced }) => !isFenced);
+    return (live.find(({ id }) => id === leader) ?? live[0])?.http ?? null;
   }
 
   user(name: string): CurrentUser {

@@ -6,6 +6,7 @@ import type { Tenancy } from "#contract/tenancy.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { AdminRequest, AdminResponse } from "#contract/admin-calls.ts";
 import type { ControllerCondition } from "#contract/controller-status.ts";
+import type { DeclarationResult, SchemaDeclaration } from "#contract/schema-declaration.ts";
 import type { ClusterUpdate, ClusterOverview, ClusterQuestions } from "./cluster-overview.ts";
 
 /** Which Cluster object. */
@@ -79,6 +80,8 @@ export interface ClusterControl {
   ): Promise<ReturnType<ClusterQuestions[Name]> | null>;
   /** Decides an administrative request, answers once it is committed. Always resolves. */
   admin(request: AdminRequest): Promise<AdminResponse>;
+  /** Has a broker apply a Schema. Always resolves. */
+  declareSchema(declaration: SchemaDeclaration): Promise<DeclarationResult>;
   /** Something says that this broker's process has ended (its container was reported terminated): it is probed now. */
   suspect(broker: BrokerId): void;
   /**

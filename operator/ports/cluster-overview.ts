@@ -10,7 +10,7 @@ import type { CurrentUser } from "#contract/managed-user.ts";
 import type { CombinedReport } from "#contract/mirror-report.ts";
 import type { MirrorFailure } from "#contract/mirror.ts";
 import type { ResourceOwner } from "#contract/resource-owner.ts";
-import type { TopicRow } from "#contract/rows.ts";
+import type { BrokerRow, TopicRow } from "#contract/rows.ts";
 import type { SkipAdvice } from "#contract/skip-advice.ts";
 import type { StalledMoves } from "#contract/stalled-moves.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
@@ -247,6 +247,8 @@ export interface ClusterQuestions {
   tenantStanding(namespace: string): TenantStanding;
   /** `problems` is by namespace. With tenants, it reads every partition that they have. */
   tenants(): { readonly tenants: readonly TenantOverview[]; readonly problems: ReadonlyMap<string, TenantProblems> };
+  /** The internal port of the registry's leader, or else of any live broker; null if there is none. */
+  registryBroker(): BrokerRow["http"] | null;
   user(name: string): CurrentUser;
   /** The ACLs of group principals that no User resource manages. */
   unmanagedGroupAcls(): readonly AclRow[];

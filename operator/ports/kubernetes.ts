@@ -26,6 +26,7 @@ export const kinds = {
   Cluster: { apiVersion: "tidemark.dev/v1alpha1", plural: "clusters" },
   Topic: { apiVersion: "tidemark.dev/v1alpha1", plural: "topics" },
   User: { apiVersion: "tidemark.dev/v1alpha1", plural: "users" },
+  Schema: { apiVersion: "tidemark.dev/v1alpha1", plural: "schemas" },
   MetadataShard: { apiVersion: "tidemark.dev/v1alpha1", plural: "metadatashards" },
   StatefulSet: { apiVersion: "apps/v1", plural: "statefulsets" },
   Deployment: { apiVersion: "apps/v1", plural: "deployments" },

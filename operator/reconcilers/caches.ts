@@ -33,6 +33,7 @@ export interface CacheEvents {
   readonly onSelection: SelectionListener;
   readonly onTopic: (topic: KubernetesObject) => void;
   readonly onUser: (user: KubernetesObject) => void;
+  readonly onSchema: (schema: KubernetesObject) => void;
   /** A User's Secret was created, updated or deleted. */
   readonly onUserSecret: (user: ObjectName) => void;
   /** An object that a Cluster owns was created, updated or deleted. */
@@ -48,6 +49,8 @@ export class Caches {
   readonly topics: Cache;
   readonly users: Cache;
   readonly selections: NamespaceSelections;
+  /** Not part of `all`: its CRD is optional, so nothing else waits for it or reports it as stale. */
+  readonly schemas: Cache;
   readonly #owned = new Map<OwnedKind, Cache>();
   readonly #namespaces: readonly string[];
   /** Each Cluster as of its last watch event. */
@@ -68,6 +71,8 @@ export class Caches {
     const onUser = (user: KubernetesObject): void => this.#events?.onUser(user);
     this.topics = kubernetes.watch({ kind: "Topic", namespaces, onChange: onTopic });
     this.users = kubernetes.watch({ kind: "User", namespaces, onChange: onUser });
+    const onSchema = (schema: KubernetesObject): void => this.#events?.onSchema(schema);
+    this.schemas = kubernetes.watch({ kind: "Schema", namespaces, onChange: onSchema });
     for (const kind of OWNED) {
       const onChange = (object: KubernetesObject): void => {
         const { namespace = "", labels, ownerReferences = [] } = object.metadata;
@@ -101,6 +106,7 @@ export class Caches {
     for (const cluster of this.clusters.list()) events.onCluster(cluster);
     for (const topic of this.topics.list()) events.onTopic(topic);
     for (const user of this.users.list()) events.onUser(user);
+    for (const schema of this.schemas.list()) events.onSchema(schema);
     for (const cache of this.#watched()) cache.refresh();
   }
 
@@ -126,8 +132,8 @@ export class Caches {
     return all.filter((one) => namespace === undefined || (one.namespace ?? namespace) === namespace);
   }
 
-  resources(kind: "Cluster" | "Topic" | "User"): readonly KubernetesObject[] {
-    return { Cluster: this.clusters, Topic: this.topics, User: this.users }[kind].list();
+  resources(kind: "Cluster" | "Topic" | "User" | "Schema"): readonly KubernetesObject[] {
+    return { Cluster: this.clusters, Topic: this.topics, User: this.users, Schema: this.schemas }[kind].list();
   }
 
   all(): readonly Cache[] {
@@ -137,7 +143,7 @@ export class Caches {
   /** Namespaces are not among `all`, because a Cluster is reconciled without them. */
   #watched(): readonly Cache[] {
     const { cache } = this.selections;
-    return cache === null ? this.all() : [...this.all(), cache];
+    return [...this.all(), this.schemas, ...(cache === null ? [] : [cache])];
   }
 
   get(kind: OwnedKind, name: ObjectName): KubernetesObject | null {

@@ -1,5 +1,5 @@
 import { type Cache, keyOfObject, objectKey, objectNameOf } from "../ports/kubernetes.ts";
-import type { TopicResource, UserResource } from "../specs/custom-resources.ts";
+import type { SchemaResource, TopicResource, UserResource } from "../specs/custom-resources.ts";
 import { Backlog, type Urgency } from "./backlog.ts";
 import type { Claims } from "./claims.ts";
 import { clusterNameOf } from "./cluster-reference.ts";
@@ -10,7 +10,9 @@ const REST_MS = 1000;
 /** So many clusters can be worked on at full speed at a time. Further ones take turns with them. */
 const CLUSTERS_AT_ONCE = 2;
 
-export interface ResourceQueueOptions<Resource extends TopicResource | UserResource>
+type QueuedResource = TopicResource | UserResource | SchemaResource;
+
+export interface ResourceQueueOptions<Resource extends QueuedResource>
   extends Pick<WorkQueueOptions, "name" | "reconcile"> {
   readonly cache: Cache;
   readonly names: Claims<Resource>;
@@ -19,7 +21,7 @@ export interface ResourceQueueOptions<Resource extends TopicResource | UserResou
 }
 
 /** The status says that all is as this generation asks. */
-export function isReconciled(resource: TopicResource | UserResource): boolean {
+export function isReconciled(resource: QueuedResource): boolean {
   const { status, observedGeneration } = conditionOf(resource, "Reconciled") ?? {};
   return status === "True" && observedGeneration === resource.metadata.generation;
 }
@@ -28,7 +30,7 @@ export function isReconciled(resource: TopicResource | UserResource): boolean {
  * When Topics or Users are looked at. Clusters take turns. A resource that a person has changed is looked at at once,
  * and those whose cluster has changed at a steady pace.
  */
-export class ResourceQueue<Resource extends TopicResource | UserResource> {
+export class ResourceQueue<Resource extends QueuedResource> {
   readonly #cache: Cache;
   readonly #names: Claims<Resource>;
   readonly #queue: WorkQueue;

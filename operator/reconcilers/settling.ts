@@ -7,7 +7,12 @@ import { momentOf } from "../resources/timestamp.ts";
 const GRACE_MS = 30_000;
 
 /** Reasons that end without a person once the Cluster, or a Topic that was applied with the resource, is there. */
-const OF_ORDER: ReadonlySet<string> = new Set(["ClusterNotFound", "AccessNotAllowed", "NobodyLogsIn"]);
+const OF_ORDER: ReadonlySet<string> = new Set([
+  "ClusterNotFound",
+  "AccessNotAllowed",
+  "NobodyLogsIn",
+  "RegistryDisabled",
+]);
 
 /** Reasons of a Cluster's `Ready` before it has served for the first time. */
 const STARTING: ReadonlySet<string> = new Set(["Starting", "BrokersStarting", "WaitingForAddress"]);

@@ -4,6 +4,7 @@ import type { CacheEvents, Caches } from "./caches.ts";
 import type { OperatorSettings } from "./cluster/observation/cluster-observed.ts";
 import { ClusterReconciler } from "./cluster/cluster-reconciler.ts";
 import type { ReconcilerPorts } from "./ports.ts";
+import { startSchemas } from "./schema/start-schemas.ts";
 import { startTenants } from "./tenant/start-tenants.ts";
 import { startTopics } from "./topic/start-topics.ts";
 import { startUsers } from "./user/start-users.ts";
@@ -25,7 +26,7 @@ export interface Reconcilers {
 }
 
 /** Names of the queues, in metrics and logs. */
-export const CONTROLLERS = ["cluster", "tenant", "topic", "topic-owners", "user", "user-owners"] as const;
+export const CONTROLLERS = ["cluster", "tenant", "topic", "topic-owners", "user", "user-owners", "schema"] as const;
 type Queues = Readonly<Record<(typeof CONTROLLERS)[number], Queue>>;
 
 const CLUSTERS_AT_ONCE = 4;
@@ -43,6 +44,7 @@ export function startReconcilers(ports: ReconcilerPorts, options: ReconcilersOpt
   let phase: "electing" | "reconciling" | "stopped" = "electing";
   const [topics, users] = [startTopics(ports, options), startUsers(ports, options)];
   const tenants = startTenants(ports, options);
+  const schemas = startSchemas(ports, { caches, userNamespacesOf: users.namespacesOf });
   const clusters = new ClusterReconciler(ports, caches, {
     settings: options.settings,
     onClusterUpdate(name, clusterUpdate) {
@@ -50,6 +52,7 @@ export function startReconcilers(ports: ReconcilerPorts, options: ReconcilersOpt
       clusterQueue.add(objectKey(name));
       topics.onClusterUpdate(name, clusterUpdate);
       users.onClusterUpdate(name, clusterUpdate);
+      schemas.onClusterUpdate(name, clusterUpdate);
     },
   });
   const clusterQueue: WorkQueue = new WorkQueue(ports, {
@@ -58,7 +61,7 @@ export function startReconcilers(ports: ReconcilerPorts, options: ReconcilersOpt
     restMs: CLUSTER_REST_MS,
     reconcile: (key) => clusters.reconcile(key),
   });
-  const queues: Queues = { cluster: clusterQueue, ...tenants.queues, ...topics.queues, ...users.queues };
+  const queues: Queues = { cluster: clusterQueue, ...tenants.queues, ...topics.queues, ...users.queues, ...schemas.queues };
   const resync = every(ports.clock, RESYNC_MS, () => {
     for (const cluster of caches.clusters.list()) topics.resync(objectNameOf(cluster));
   });
@@ -68,6 +71,7 @@ export function startReconcilers(ports: ReconcilerPorts, options: ReconcilersOpt
       clusterQueue.add(objectKey(name));
       topics.onCluster(name);
       users.onCluster(name);
+      schemas.onCluster(name);
       tenants.onCluster(name);
     },
     onTopic(read) {
@@ -81,8 +85,10 @@ export function startReconcilers(ports: ReconcilerPorts, options: ReconcilersOpt
     onSelection(cluster, namespaces) {
       topics.onSelection(cluster, namespaces);
       users.onSelection(cluster, namespaces);
+      schemas.onCluster(cluster);
       tenants.onCluster(cluster);
     },
+    onSchema: (read) => schemas.onSchema(read),
     onUserSecret: (name) => users.onSecret(name),
     onOwned: (name) => clusterQueue.add(objectKey(name)),
   };

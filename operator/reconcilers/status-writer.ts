@@ -1,6 +1,6 @@
 import type { KubernetesObject } from "../ports/kubernetes.ts";
 import type { Condition } from "../resources/conditions.ts";
-import type { ClusterResource, TopicResource, UserResource } from "../specs/custom-resources.ts";
+import type { ClusterResource, SchemaResource, TopicResource, UserResource } from "../specs/custom-resources.ts";
 import { hashOf } from "../specs/hash.ts";
 import { changedConditions } from "./conditions.ts";
 import type { ReconcilerPorts } from "./ports.ts";
@@ -71,7 +71,7 @@ export function hasStatusChanged(object: KubernetesObject, status: Status): bool
   return hashOf(Object.fromEntries(Object.entries(shown).filter(([key]) => ours.has(key)))) !== hashOf(status);
 }
 
-type Resource = ClusterResource | TopicResource | UserResource;
+type Resource = ClusterResource | TopicResource | UserResource | SchemaResource;
 
 /** Writes the status of one resource, and an Event for each condition that has changed. */
 export class StatusWriter {

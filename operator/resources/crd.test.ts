@@ -26,7 +26,7 @@ const pathsOf = (found: readonly { path: string }[]): string[] => found.map(({ p
 
 describe("the definitions", () => {
   test("are seen whole", () => {
-    expect(all.map(({ kind }) => kind)).toEqual(["Cluster", "Topic", "User", "MetadataShard"]);
+    expect(all.map(({ kind }) => kind)).toEqual(["Cluster", "Topic", "User", "Schema", "MetadataShard"]);
     expect(parts.length).toBeGreaterThan(150);
   });
 
@@ -53,7 +53,9 @@ describe("the definitions", () => {
   test("preserve unknown fields at every level of the specs that users write, and nowhere else", () => {
     const objects = parts.filter(({ node }) => node["properties"] !== undefined);
     const preserving = objects.filter(({ node }) => node["x-kubernetes-preserve-unknown-fields"] === true);
-    expect(pathsOf(preserving)).toEqual(pathsOf(objects).filter((path) => /^(Cluster|Topic|User)\.spec/.test(path)));
+    expect(pathsOf(preserving)).toEqual(
+      pathsOf(objects).filter((path) => /^(Cluster|Topic|User|Schema)\.spec/.test(path)),
+    );
   });
 
   test("have nothing nullable, and no words of ours", () => {

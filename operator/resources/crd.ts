@@ -5,10 +5,12 @@ import {
   clusterColumns,
   metadataShardColumns,
   type PrinterColumn,
+  schemaColumns,
   topicColumns,
   userColumns,
 } from "./printer-columns.ts";
 import type { Schema, Structural } from "./schema.ts";
+import { schemaResourceSchema } from "./schema-resource.ts";
 import { structural } from "./structural.ts";
 import { topicSchema } from "./topic.ts";
 import { SPEC_SCHEMAS } from "./unknown-fields.ts";
@@ -57,6 +59,15 @@ const definitions: readonly Definition[] = [
     categories: ["tidemark"],
     schema: userSchema,
     columns: userColumns,
+    subresources: { status: {} },
+  },
+  {
+    kind: "Schema",
+    plural: "schemas",
+    shortName: "tmsc",
+    categories: ["tidemark"],
+    schema: schemaResourceSchema,
+    columns: schemaColumns,
     subresources: { status: {} },
   },
   {

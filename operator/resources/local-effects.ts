@@ -1,6 +1,7 @@
 import { isObject } from "#base/shape.ts";
 import { type Cluster, clusterSchema } from "./cluster.ts";
 import type { Schema } from "./schema.ts";
+import { type SchemaObject, schemaResourceSchema } from "./schema-resource.ts";
 import { type Topic, topicSchema } from "./topic.ts";
 import { type User, userSchema } from "./user.ts";
 
@@ -9,6 +10,7 @@ export function fieldsWithoutEffect(
   cluster: Cluster | null,
   topics: readonly Topic[],
   users: readonly User[] = [],
+  schemas: readonly SchemaObject[] = [],
 ): string[] {
   const found = new Set<string>();
   const look = (kind: string, schema: unknown, value: unknown): void => {
@@ -19,6 +21,7 @@ export function fieldsWithoutEffect(
   if (cluster !== null) look("Cluster", clusterSchema, cluster.spec);
   for (const topic of topics) look("Topic", topicSchema, topic.spec);
   for (const user of users) look("User", userSchema, user.spec);
+  for (const schema of schemas) look("Schema", schemaResourceSchema, schema.spec);
   return [...found];
 }
 

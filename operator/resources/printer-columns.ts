@@ -80,6 +80,19 @@ export const userColumns: readonly PrinterColumn[] = [
   { name: "Cluster namespace", type: "string", jsonPath: ".spec.clusterRef.namespace", priority: 1 },
 ];
 
+export const schemaColumns: readonly PrinterColumn[] = [
+  { name: "Cluster", type: "string", jsonPath: ".spec.clusterRef.name" },
+  { name: "Subject", type: "string", jsonPath: ".status.subject", description: "Name in the registry" },
+  { name: "Version", type: "integer", jsonPath: ".status.latestVersion", description: "Last registered version" },
+  { name: "ID", type: "integer", jsonPath: ".status.latestId", description: "Id of that version's schema" },
+  { name: "Ready", type: "string", jsonPath: condition("Ready", "status") },
+  status,
+  age,
+  { name: "Type", type: "string", jsonPath: ".spec.schemaType", priority: 1 },
+  { name: "Compatibility", type: "string", jsonPath: ".status.compatibility", priority: 1 },
+  { name: "Cluster namespace", type: "string", jsonPath: ".spec.clusterRef.namespace", priority: 1 },
+];
+
 export const metadataShardColumns: readonly PrinterColumn[] = [
   { name: "Kind", type: "string", jsonPath: ".spec.kind" },
   { name: "Epoch", type: "integer", jsonPath: ".spec.controllerEpoch" },

@@ -268,7 +268,7 @@ describe("resources that are wrong are refused with one line", () => {
     [
       "a kind that is no text",
       cluster("{replicas: 1}").replace("kind: Cluster", "kind: [1]"),
-      "a.yaml: kind [1] is unknown; known kinds: Cluster, Topic, User",
+      "a.yaml: kind [1] is unknown; known kinds: Cluster, Topic, User, Schema",
     ],
     [
       "a list instead of a resource",
@@ -356,4 +356,20 @@ test("with an implied Cluster, a file may have only Topics, and Users if the clu
     readResources([{ name: "a.yaml", text }], rules, level, { impliesCluster: true });
   expect(readAs("Secure")).toMatchObject({ cluster: null, topics: [{ kind: "Topic" }], users: [{ kind: "User" }] });
   expect(() => readAs("Open")).toThrow("add --secure");
+});
+
+describe("a Schema", () => {
+  const CLUSTER = "apiVersion: tidemark.dev/v1alpha1\nkind: Cluster\nmetadata: {name: c}\nspec: {replicas: 1}\n";
+  const schema = (name: string, apiVersion = "tidemark.dev/v1alpha1"): string =>
+    `---\napiVersion: ${apiVersion}\nkind: Schema\nmetadata: {name: ${name}}\n` +
+    "spec: {clusterRef: {name: c}, subject: s, versions: [{schema: '{}'}]}\n";
+
+  test("is read, but not twice for one subject", () => {
+    expect(read(CLUSTER + schema("a")).schemas).toMatchObject([{ spec: { subject: "s" } }]);
+    expect(refusal(CLUSTER + schema("a") + schema("b"))).toContain("subject s is defined twice");
+  });
+
+  test("of another API group is skipped", () => {
+    expect(read(CLUSTER + schema("a", "example.org/v1")).passedOver).toEqual([expect.stringContaining("Schema a")]);
+  });
 });

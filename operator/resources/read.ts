@@ -9,6 +9,7 @@ import { fieldsWithoutEffect } from "./local-effects.ts";
 import { DEFAULT_LISTENERS } from "./listeners.ts";
 import { nearest } from "#base/nearest.ts";
 import type { Schema } from "./schema.ts";
+import { type SchemaObject, schemaResourceSchema, subjectOf } from "./schema-resource.ts";
 import { type Topic, topicNameOf, topicSchema } from "./topic.ts";
 import { hasPassword, type User, usernameOf, userSchema } from "./user.ts";
 import { objectsOf, refuse, type SourceFile, type WrittenObject } from "./yaml-documents.ts";
@@ -19,6 +20,7 @@ export interface Resources {
   readonly cluster: Cluster | null;
   readonly topics: readonly Topic[];
   readonly users: readonly User[];
+  readonly schemas: readonly SchemaObject[];
   /** Fields that are given and valid but count on Kubernetes only, each once. */
   readonly withoutEffect: readonly string[];
   /** Why each skipped object is skipped: "Namespace shop is skipped: it applies only on Kubernetes". */
@@ -40,13 +42,13 @@ export interface AllConfigRules {
   readonly Topic: ConfigRules;
 }
 
-const schemas = { Cluster: clusterSchema, Topic: topicSchema, User: userSchema } as const;
+const schemas = { Cluster: clusterSchema, Topic: topicSchema, User: userSchema, Schema: schemaResourceSchema } as const;
 const kinds = Object.keys(schemas);
 const STRIMZI_API = /^([a-z]+[.])?strimzi[.]io[/]/;
 const STRIMZI_ADVICE = "see docs/how-to/migration.md#strimzi-resources";
 
 interface Found {
-  readonly resource: Cluster | Topic | User;
+  readonly resource: Cluster | Topic | User | SchemaObject;
   /** "cluster.yaml: document 2 (Topic orders)". */
   readonly where: string;
 }
@@ -67,7 +69,7 @@ export function readResources(
   const passedOver: string[] = [];
   const found = files.flatMap((file) => readFile(file, passedOver));
   for (const { resource, where } of found) {
-    if (resource.kind !== "User") checkConfig(resource, where, rules[resource.kind]);
+    if (resource.kind === "Cluster" || resource.kind === "Topic") checkConfig(resource, where, rules[resource.kind]);
   }
   const clusters = found.filter(({ resource }) => resource.kind === "Cluster");
   const second = clusters[1];
@@ -99,7 +101,9 @@ export function readResources(
   for (const { metadata } of skipped) {
     passedOver.push(`User ${metadata.name} is skipped: clients on loopback need no password; --secure applies it`);
   }
-  return { cluster, topics, users, withoutEffect: fieldsWithoutEffect(cluster, topics, users), passedOver };
+  const declared = schemasIn(found, referred);
+  const withoutEffect = fieldsWithoutEffect(cluster, topics, users, declared);
+  return { cluster, topics, users, schemas: declared, withoutEffect, passedOver };
 }
 
 const setsSecurity = ({ spec: { security, listeners = [] } }: Cluster): boolean =>
@@ -118,7 +122,7 @@ function impliedCluster(found: readonly Found[], chosen: SecurityLevel): Cluster
 }
 
 /** The Cluster of the files, which is the one that the resource must name. */
-function referredCluster({ spec }: Topic | User, where: string, cluster: Cluster | null): Cluster {
+function referredCluster({ spec }: Topic | User | SchemaObject, where: string, cluster: Cluster | null): Cluster {
   if (cluster === null) refuse(where, "the files contain no Cluster; add the Cluster that clusterRef names");
   const wanted = spec.clusterRef.name;
   if (wanted === cluster.metadata.name) return cluster;
@@ -143,6 +147,18 @@ function usersIn(found: readonly Found[], inFiles: Cluster | null, chosen: Secur
     users.push(resource);
   }
   return users;
+}
+
+function schemasIn(found: readonly Found[], inFiles: Cluster | null): SchemaObject[] {
+  const bySubject = new Map<string, SchemaObject>();
+  for (const { resource, where } of found) {
+    if (resource.kind !== "Schema") continue;
+    const subject = subjectOf(resource);
+    if (bySubject.has(subject)) refuse(where, `subject ${subject} is defined twice; list its versions in one Schema`);
+    referredCluster(resource, where, inFiles);
+    bySubject.set(subject, resource);
+  }
+  return [...bySubject.values()];
 }
 
 function checkTopic(topic: Topic, where: string, inFiles: Cluster | null, names: ReadonlySet<string>): void {
@@ -192,7 +208,9 @@ const isOfStrimzi = (value: unknown): boolean => isObject(value) && STRIMZI_API.
 function othersName(value: unknown): string | null {
   if (!isObject(value)) return null;
   const { apiVersion, kind, metadata } = value;
-  if (typeof apiVersion !== "string" || typeof kind !== "string" || kinds.includes(kind)) return null;
+  if (typeof apiVersion !== "string" || typeof kind !== "string") return null;
+  // Files that have another operator's Schema beside a Cluster must keep working.
+  if (kinds.includes(kind) && kind !== "Schema") return null;
   if (apiVersion.startsWith(API_GROUP)) return null;
   return isObject(metadata) && typeof metadata["name"] === "string" ? `${kind} ${metadata["name"]}` : kind;
 }

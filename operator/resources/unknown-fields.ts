@@ -2,6 +2,7 @@ import { isObject } from "#base/shape.ts";
 import { type Breach, unknownField } from "./check.ts";
 import { clusterSchema } from "./cluster.ts";
 import type { Schema } from "./schema.ts";
+import { schemaResourceSchema } from "./schema-resource.ts";
 import { topicSchema } from "./topic.ts";
 import { userSchema } from "./user.ts";
 
@@ -13,6 +14,7 @@ export const SPEC_SCHEMAS: ReadonlyMap<string, Schema> = new Map([
   ["Cluster", clusterSchema.properties.spec as unknown as Schema],
   ["Topic", topicSchema.properties.spec as unknown as Schema],
   ["User", userSchema.properties.spec as unknown as Schema],
+  ["Schema", schemaResourceSchema.properties.spec as unknown as Schema],
 ]);
 
 function* unknownIn(schema: Schema, value: unknown, path: string): Generator<Breach> {

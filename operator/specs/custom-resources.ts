@@ -2,6 +2,7 @@ import { object, text, whole } from "#base/shape.ts";
 import type { KubernetesObject } from "../ports/kubernetes.ts";
 import type { ClusterSpec } from "../resources/cluster.ts";
 import type { Condition } from "../resources/conditions.ts";
+import type { SchemaSpec } from "../resources/schema-resource.ts";
 import type { TopicSpec } from "../resources/topic.ts";
 import type { UserSpec } from "../resources/user.ts";
 import { PAUSE_ANNOTATION } from "./naming.ts";
@@ -24,6 +25,11 @@ export interface UserResource extends KubernetesObject {
   readonly status?: WrittenStatus;
 }
 
+export interface SchemaResource extends KubernetesObject {
+  readonly spec: SchemaSpec;
+  readonly status?: WrittenStatus;
+}
+
 const isCluster = object({ spec: object({ replicas: whole(0) }) });
 const hasReference = object({ spec: object({ clusterRef: object({ name: text }) }) });
 
@@ -41,6 +47,10 @@ export const topicIn = (read: KubernetesObject | null): TopicResource | null =>
 /** The same for a User. */
 export const userIn = (read: KubernetesObject | null): UserResource | null =>
   hasReference(read) ? (read as UserResource) : null;
+
+/** The same for a Schema. */
+export const schemaIn = (read: KubernetesObject | null): SchemaResource | null =>
+  hasReference(read) ? (read as SchemaResource) : null;
 
 /** A person has told the operator to change nothing of this Cluster. */
 export const isPaused = ({ metadata }: ClusterResource): boolean => metadata.annotations?.[PAUSE_ANNOTATION] === "true";

@@ -387,6 +387,24 @@ export const wholeUserStatus: Value = {
   otherAcls: ["Allow Read on topic orders"],
 };
 
+export const wholeSchema: Value = {
+  clusterRef: { name: "c", namespace: "n" },
+  subject: "orders-value",
+  schemaType: "PROTOBUF",
+  compatibility: "FULL",
+  versions: [{ schema: 'import "money.proto";', references: [{ name: "money.proto", subject: "money", version: 1 }] }],
+};
+
+export const wholeSchemaStatus: Value = {
+  observedGeneration: 1,
+  conditions,
+  subject: "orders-value",
+  compatibility: "FULL",
+  versions: [{ version: 2, id: 7 }],
+  latestVersion: 2,
+  latestId: 7,
+};
+
 export const wholeShard: Value = {
   kind: "Rows",
   controllerEpoch: 3,

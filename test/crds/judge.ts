@@ -3,6 +3,7 @@ import { clusterSchema } from "../../operator/resources/cluster.ts";
 import { metadataShardSchema } from "../../operator/resources/metadata-shard.ts";
 import { asWritten } from "../../operator/resources/read.ts";
 import type { Schema } from "../../operator/resources/schema.ts";
+import { schemaResourceSchema } from "../../operator/resources/schema-resource.ts";
 import { topicSchema } from "../../operator/resources/topic.ts";
 import { userSchema } from "../../operator/resources/user.ts";
 import type { Answer, ApiServer } from "../harness/kubernetes/api-server.ts";
@@ -14,6 +15,7 @@ const schemas: Readonly<Record<Kind, unknown>> = {
   Cluster: clusterSchema,
   Topic: topicSchema,
   User: userSchema,
+  Schema: schemaResourceSchema,
   MetadataShard: metadataShardSchema,
 };
 /** Our schema of a kind, to read like a file's. */

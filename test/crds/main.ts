@@ -1,5 +1,13 @@
 import { ApiServer, usesOwnBuild } from "../harness/kubernetes/api-server.ts";
-import { type CreateCase, cluster, type Kind, type StatusCase, topic, user } from "../harness/kubernetes/case.ts";
+import {
+  type CreateCase,
+  cluster,
+  type Kind,
+  schema,
+  type StatusCase,
+  topic,
+  user,
+} from "../harness/kubernetes/case.ts";
 import { adapters } from "./cases/adapters.ts";
 import { behaviours } from "./cases/behaviour.ts";
 import { clusterCases } from "./cases/cluster.ts";
@@ -8,6 +16,7 @@ import { largest } from "./cases/largest.ts";
 import { limitCases, statusCases } from "./cases/limits.ts";
 import { ratcheting } from "./cases/ratcheting.ts";
 import { rollback } from "./cases/rollback.ts";
+import { schemaCases, schemaUpdates } from "./cases/schema.ts";
 import { topicCases } from "./cases/topic.ts";
 import { updateCases } from "./cases/updates.ts";
 import { userCases, userUpdates } from "./cases/user.ts";
@@ -30,13 +39,14 @@ async function suites(server: ApiServer): Promise<Record<string, readonly Judged
     Cluster: await stored(server, "Cluster", cluster()),
     Topic: await stored(server, "Topic", topic()),
     User: await stored(server, "User", user()),
+    Schema: await stored(server, "Schema", schema()),
   };
   const ofStatus = ({ kind, ...rest }: StatusCase): Judged => ({
     says: rest.says,
     judge: () => judgeStatus(server, names[kind] ?? "", { kind, ...rest }),
   });
-  const creates = [...clusterCases, ...topicCases, ...userCases];
-  const changes = [...updateCases, ...userUpdates];
+  const creates = [...clusterCases, ...topicCases, ...userCases, ...schemaCases];
+  const changes = [...updateCases, ...userUpdates, ...schemaUpdates];
   const notices: readonly Notice[] = [
     ...creates.map((one) => ({ ...one, about: "", judge: () => judgeCreate(server, one) })),
     ...changes.map((one) => ({ ...one, about: "", judge: () => judgeUpdate(server, one) })),
@@ -55,7 +65,9 @@ async function suites(server: ApiServer): Promise<Record<string, readonly Judged
     ratcheting: ratcheting.map((one) => ({ says: one.says, judge: () => one.judge(server) })),
     rollback: [{ says: rollback.says, judge: () => rollback.judge(server) }],
     "cost limit": [{ says: largest.says, judge: () => largest.judge(server) }],
-    "rules taken away": (["Cluster", "Topic", "User"] as const).flatMap((kind) => ruleRemovals(server, kind, notices)),
+    "rules taken away": (["Cluster", "Topic", "User", "Schema"] as const).flatMap((kind) =>
+      ruleRemovals(server, kind, notices),
+    ),
   };
 }
 

@@ -1,5 +1,6 @@
 import { clusterSchema } from "../../operator/resources/cluster.ts";
 import type { Schema } from "../../operator/resources/schema.ts";
+import { schemaResourceSchema } from "../../operator/resources/schema-resource.ts";
 import { topicSchema } from "../../operator/resources/topic.ts";
 import { userSchema } from "../../operator/resources/user.ts";
 import { DESCRIBED_SUBFIELDS, isKubernetesField, isKubernetesSubfield, STANDARD_TYPES } from "./kubernetes-fields.ts";
@@ -7,7 +8,8 @@ import { DESCRIBED_SUBFIELDS, isKubernetesField, isKubernetesSubfield, STANDARD_
 const INTRODUCTION = [
   "# Custom resources",
   "The API group is `tidemark.dev`, version `v1alpha1`. Its kinds are `Cluster` (`kubectl get tmc`), `Topic` " +
-    "(`tmt`) and `User` (`tmu`); `kubectl get tidemark` lists all three. `MetadataShard` is internal: do not change " +
+    "(`tmt`), `User` (`tmu`) and `Schema` (`tmsc`); `kubectl get tidemark` lists all four. " +
+    "`MetadataShard` is internal: do not change " +
     "or delete one. The CRDs require Kubernetes 1.31 or newer and were tested on 1.34. `make crds` generates this " +
     "page and `crds/` from `operator/resources/`.",
   "",
@@ -43,9 +45,12 @@ type SeenTypes = Map<string, string>;
 
 /** docs/reference/resources.md: the fields and rules of the schemas. */
 export function referencePage(): string {
-  const kinds = Object.entries({ Cluster: clusterSchema, Topic: topicSchema, User: userSchema }).map(
-    ([kind, schema]) => ({ kind, schema: schema as unknown as Schema }),
-  );
+  const kinds = Object.entries({
+    Cluster: clusterSchema,
+    Topic: topicSchema,
+    User: userSchema,
+    Schema: schemaResourceSchema,
+  }).map(([kind, schema]) => ({ kind, schema: schema as unknown as Schema }));
   return [
     INTRODUCTION,
     ...kinds.flatMap(({ kind, schema }) => pagePart(kind, schema)),

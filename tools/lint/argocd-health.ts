@@ -52,7 +52,7 @@ export function argocdHealthBreaks(): string[] {
   const interpreter = builtByGo("glua", LUA_MODULE);
   if (interpreter === null) throw new Error("Go is needed to build the interpreter that Argo CD has");
   const { data } = parse(readFileSync(file, "utf8")) as { data: Readonly<Record<string, string>> };
-  return ["Cluster", "Topic", "User"].flatMap((kind) => {
+  return ["Cluster", "Topic", "User", "Schema"].flatMap((kind) => {
     const script = data[`resource.customizations.health.tidemark.dev_${kind}`] ?? "";
     return cases.flatMap(({ what, observed, said, fields, health }) => {
       const conditions = Object.entries(said ?? {}).map(([type, [status, reason]]) => {

@@ -5,7 +5,10 @@
   resources: [clusters, topics, users]
   verbs: [get, list, watch]
 - apiGroups: [tidemark.dev]
-  resources: [clusters/status, topics/status, users/status]
+  resources: [schemas]
+  verbs: [list, watch]
+- apiGroups: [tidemark.dev]
+  resources: [clusters/status, topics/status, users/status, schemas/status]
   verbs: [patch]
 # The controller's metadata, written by compare-and-swap. It is garbage-collected with the Cluster that owns it.
 - apiGroups: [tidemark.dev]

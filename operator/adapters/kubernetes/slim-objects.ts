@@ -24,8 +24,7 @@ export class SlimObjects {
     }
     // The status of a Node lists its images, and a list may have thousands of Nodes.
     if (this.#type.kind === "Node") return { ...this.#type, metadata, spec: object["spec"] };
-    if (this.#type.kind !== "Topic" && this.#type.kind !== "User")
-      return Object.assign(object, this.#type, { metadata });
+    if (!["Topic", "User", "Schema"].includes(this.#type.kind)) return Object.assign(object, this.#type, { metadata });
     if (metadata.annotations !== undefined) {
       const read = Object.entries(metadata.annotations).filter(([key]) => READ_ANNOTATION.test(key));
       metadata.annotations = Object.fromEntries(read);

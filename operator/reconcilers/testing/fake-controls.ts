@@ -27,6 +27,7 @@ import { withOwnership } from "../../../controller/machine/decide/topics-own-req
 import { usagesOf } from "../../../controller/machine/namespace-usage.ts";
 import type { ControllerView } from "../../../controller/view.ts";
 import type { AutomaticDemotion } from "#contract/demotion.ts";
+import type { DeclarationResult, SchemaDeclaration } from "#contract/schema-declaration.ts";
 import { PendingUpdate } from "../../inspection/pending-update.ts";
 import { Inspector } from "../../inspection/inspector.ts";
 import type {
@@ -193,6 +194,13 @@ export class FakeControl implements ClusterControl {
   readonly requests: AdminRequest[] = [];
   readonly suspected: number[] = [];
   readonly recovered: number[] = [];
+  readonly declarations: SchemaDeclaration[] = [];
+  /** The brokers' response to a Schema. */
+  registry = async ({ versions }: SchemaDeclaration): Promise<DeclarationResult> => ({
+    versions: versions.map((_, index) => ({ version: index + 1, id: index + 11 })),
+    level: "BACKWARD",
+    problem: null,
+  });
   options: ClusterControlOptions;
   /** Answers instead of its own, by kind of request. */
   readonly answers = new Map<string, AdminResponse>();
@@ -271,6 +279,11 @@ export class FakeControl implements ClusterControl {
     this.requests.push(request);
     const answer = this.answers.get(request.kind);
     return Promise.resolve(answer ?? this.#decide(request));
+  }
+
+  declareSchema(declaration: SchemaDeclaration): Promise<DeclarationResult> {
+    this.declarations.push(declaration);
+    return this.registry(declaration);
   }
 
   suspect(broker: number): void {

@@ -149,7 +149,11 @@ export class World extends FakePlatform {
     });
   }
 
-  condition(type: string, kind: "Cluster" | "Topic" | "User" = "Cluster", name = "shop"): Condition | undefined {
+  condition(
+    type: string,
+    kind: "Cluster" | "Topic" | "User" | "Schema" = "Cluster",
+    name = "shop",
+  ): Condition | undefined {
     const status = this.kubernetes.see(kind, name)?.["status"] as { conditions?: readonly Condition[] } | undefined;
     return status?.conditions?.find((condition) => condition.type === type);
   }

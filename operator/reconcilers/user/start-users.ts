@@ -25,6 +25,8 @@ export interface RunningUsers {
   onUser(read: KubernetesObject): void;
   /** So did the Secret of one. */
   onSecret(user: ObjectName): void;
+  /** The namespaces that have a User of the Cluster. */
+  namespacesOf(cluster: ObjectName): readonly string[];
 }
 
 /** Starts what keeps Users as they ask for. */
@@ -67,5 +69,6 @@ export function startUsers(
       if (gone !== null) ownerQueue.add(objectKey(clusterNameOf(gone)));
     },
     onSecret: (name) => user.add(objectKey(name)),
+    namespacesOf: (cluster) => names.namespacesOf(cluster),
   };
 }

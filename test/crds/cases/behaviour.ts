@@ -89,6 +89,8 @@ export const behaviours: readonly Behaviour[] = [
         "clusters/scale",
         "clusters/status",
         "metadatashards tms",
+        "schemas tmsc tidemark",
+        "schemas/status",
         "topics tmt tidemark",
         "topics/status",
         "users tmu tidemark",

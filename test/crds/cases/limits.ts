@@ -4,6 +4,8 @@ import { type CreateCase, cluster, type Kind, type StatusCase, type Value } from
 import {
   wholeCluster,
   wholeClusterStatus,
+  wholeSchema,
+  wholeSchemaStatus,
   wholeShard,
   wholeTopic,
   wholeTopicStatus,
@@ -69,6 +71,7 @@ const specs: readonly [Kind, Value][] = [
   ["Cluster", wholeCluster],
   ["Topic", wholeTopic],
   ["User", wholeUser],
+  ["Schema", wholeSchema],
   ["MetadataShard", wholeShard],
 ];
 
@@ -135,6 +138,7 @@ export const statusCases: readonly StatusCase[] = (
     ["Cluster", wholeClusterStatus],
     ["Topic", wholeTopicStatus],
     ["User", wholeUserStatus],
+    ["Schema", wholeSchemaStatus],
   ] as const
 ).flatMap(([kind, whole]) =>
   sectionOf(kind, "status", whole).map((limit) => ({

@@ -1,4 +1,4 @@
-export type Kind = "Cluster" | "Topic" | "User" | "MetadataShard";
+export type Kind = "Cluster" | "Topic" | "User" | "Schema" | "MetadataShard";
 export type Value = Readonly<Record<string, unknown>>;
 
 /** One object, and whether the API server takes it. */
@@ -38,6 +38,7 @@ export const PLURALS: Readonly<Record<Kind, string>> = {
   Cluster: "clusters",
   Topic: "topics",
   User: "users",
+  Schema: "schemas",
   MetadataShard: "metadatashards",
 };
 
@@ -45,3 +46,4 @@ export const PLURALS: Readonly<Record<Kind, string>> = {
 export const cluster = (over: Value = {}): Value => ({ replicas: 3, storage: { size: "10Gi" }, ...over });
 export const topic = (over: Value = {}): Value => ({ clusterRef: { name: "c" }, ...over });
 export const user = topic;
+export const schema = (over: Value = {}): Value => topic({ versions: [{ schema: '"int"' }], ...over });

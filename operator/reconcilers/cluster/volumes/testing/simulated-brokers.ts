@@ -58,6 +58,7 @@ export class SimulatedBrokers implements ClusterControls {
       overview: async () => inspector.overview(),
       read: async (question, ...about) => inspector.answer(question, about),
       admin: (request) => cluster.admin(request),
+      declareSchema: async () => ({ problem: null }),
       suspect: () => {},
       recover: async () => ({ kind: "notNeeded" }),
       subscribe: (listener) => {
