@@ -60,8 +60,10 @@ rbac:
   # Allow the operator to read the public keys of service account tokens. Required by a listener with serviceAccounts,
   # but only if Kubernetes' default binding system:service-account-issuer-discovery was removed.
   serviceAccountKeys: false
-  # Aggregate permissions on Clusters, Topics and Users into the ClusterRoles view, edit and admin.
+  # Aggregate permissions on Clusters, Topics, Users and Schemas into the ClusterRoles view, edit and admin.
   aggregate: false
+  # Aggregate permissions on only Topics, Users and Schemas, so that teams use a shared Cluster but create none.
+  aggregateWithoutClusters: false
 
 serviceAccount:
   # Create the operator's ServiceAccount.

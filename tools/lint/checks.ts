@@ -135,7 +135,28 @@ const scaleChecks: readonly Check[] = [
   },
 ];
 
+/** The resources, without subresources, of the role that is aggregated into `view` or `edit`. */
+const aggregatedInto = (objects: readonly Rendered[], role: "view" | "edit"): string[] =>
+  rulesOf(objects.filter(({ metadata }) => metadata.name.endsWith(`-${role}`)))
+    .flatMap(({ resources = [] }) => resources)
+    .map((resource) => resource.split("/")[0]!);
+
 const rbacChecks: readonly Check[] = [
+  {
+    promise: "namespace editors get nothing by default, and Clusters only with rbac.aggregate",
+    values: [],
+    breaks: ({ render }) =>
+      Object.entries({
+        "rbac.create=true": [],
+        "rbac.aggregateWithoutClusters=true": ["topics", "users", "schemas"],
+        "rbac.aggregate=true": ["clusters", "topics", "users", "schemas"],
+      }).flatMap(([value, wanted]) => {
+        const objects = render([value]);
+        return (["view", "edit"] as const).flatMap((role) =>
+          missing(wanted, aggregatedInto(objects, role), `${role} with ${value}`),
+        );
+      }),
+  },
   {
     promise: "no rule has a wildcard, and none allows exec in pods",
     values: everything,
@@ -224,6 +245,7 @@ const rbacChecks: readonly Check[] = [
       ...missing(["get", "list", "watch"], verbsOn(objects, "clusters"), "clusters"),
       ...missing(["get", "list", "watch"], verbsOn(objects, "topics"), "topics"),
       ...missing(["get", "list", "watch"], verbsOn(objects, "users"), "users"),
+      ...missing(["list", "watch"], verbsOn(objects, "schemas"), "schemas"),
       ...missing(["get", "list", "create", "update", "patch"], verbsOn(objects, "metadatashards"), "metadata"),
       ...missing(["get", "list", "watch", "create", "patch"], verbsOn(objects, "secrets"), "secrets"),
       ...missing(["get", "create", "patch"], verbsOn(objects, "deployments"), "deployments"),

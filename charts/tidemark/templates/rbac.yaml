@@ -108,7 +108,7 @@ roleRef:
 subjects:
   - {{- toYaml $subject | nindent 4 }}
 {{- end }}
-{{- if .Values.rbac.aggregate }}
+{{- if or .Values.rbac.aggregate .Values.rbac.aggregateWithoutClusters }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -119,8 +119,13 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [tidemark.dev]
-    resources: [clusters, topics, users, clusters/status, topics/status, users/status]
+    resources: [topics, users, schemas, topics/status, users/status, schemas/status]
     verbs: [get, list, watch]
+  {{- if .Values.rbac.aggregate }}
+  - apiGroups: [tidemark.dev]
+    resources: [clusters, clusters/status]
+    verbs: [get, list, watch]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -132,10 +137,15 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [tidemark.dev]
-    resources: [clusters, topics, users]
+    resources: [topics, users, schemas]
+    verbs: [create, update, patch, delete, deletecollection]
+  {{- if .Values.rbac.aggregate }}
+  - apiGroups: [tidemark.dev]
+    resources: [clusters]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [tidemark.dev]
     resources: [clusters/scale]
     verbs: [get, update, patch]
+  {{- end }}
 {{- end }}
 {{- end }}
