@@ -16,8 +16,11 @@ import { MISTYPED, type Setup } from "./scenario.ts";
  * - `explained`: while the Cluster makes no progress, its status names a real obstacle. Advice has a cause, and a
  *   problem is reported as soon as it can be known.
  * - `stalled`: while the Cluster waits for a person, the condition Stalled is True and names a real obstacle.
+ * - `granted`: no tenant has access to a topic without a grant.
+ * - `limited`: no tenant passes a limit, and no limit blocks the administrator.
  */
-export type Property = "kept" | "converges" | "reversible" | "recovers" | "explained" | "stalled";
+export type Property =
+  "kept" | "converges" | "reversible" | "recovers" | "explained" | "stalled" | "granted" | "limited";
 
 export interface Violation {
   readonly property: Property;
@@ -115,7 +118,7 @@ function staleConditions(state: State): string[] {
 }
 
 /** After an outage, the operator's backoff delays the status of the last edit. */
-function isStatusCurrent({ kubernetes }: VolumeWorld): boolean {
+export function isStatusCurrent({ kubernetes }: VolumeWorld): boolean {
   const { metadata, status } = kubernetes.see("Cluster", "shop")!;
   return (status as { observedGeneration?: number }).observedGeneration === metadata.generation;
 }

@@ -34,7 +34,13 @@ export const coveredPaths: Readonly<Record<string, readonly string[]>> = {
     "mirror/",
     "operator/adapters/",
   ],
-  convergence: [...MOVES, "operator/reconcilers/cluster/", "operator/specs/"],
+  convergence: [
+    ...MOVES,
+    ...within("operator/reconcilers", "cluster topic user"),
+    "operator/specs/",
+    "broker/security/authorizer.ts",
+    "controller/machine/tenant-checks.ts",
+  ],
   plants: injectedBugs.flatMap(({ replaces, also }) => [replaces, also?.replaces ?? replaces]),
   fuzzing: [
     ...STORAGE,

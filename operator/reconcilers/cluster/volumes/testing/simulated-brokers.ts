@@ -6,6 +6,7 @@ import type { LoadReport } from "#contract/load.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { WaitReport } from "#contract/wait-report.ts";
 import { FakeBroker, TestCluster } from "../../../../../controller/testing/cluster.ts";
+import type { StoreFaults } from "../../../../../controller/testing/memory-store.ts";
 import { Inspector } from "../../../../inspection/inspector.ts";
 import { PendingUpdate } from "../../../../inspection/pending-update.ts";
 import type { ClusterControl, ClusterControlOptions, ClusterControls } from "../../../../ports/cluster-control.ts";
@@ -28,6 +29,11 @@ export class SimulatedBrokers implements ClusterControls {
   readonly diskWaitsMs = new Map<number, number>();
   /** The disk usage in each broker's last report. */
   readonly reportedBytes = new Map<number, number>();
+  /** Whether an update names the topics and ACLs that a commit has changed, which wakes Topics and Users. */
+  reportsChangedRows = false;
+  /** How long the metadata store takes for a write. */
+  commitMs = 0;
+  readonly #storeFaults: StoreFaults = { next: () => ({ kind: "none", delayMs: this.commitMs }) };
   onCommit: () => void = () => {};
   #options: Partial<ClusterControlOptions> = {};
   readonly #control: ClusterControl;
@@ -37,10 +43,13 @@ export class SimulatedBrokers implements ClusterControls {
   constructor(healsAfterMs: number, config: Readonly<Record<string, string>> = {}) {
     const cluster: TestCluster = new TestCluster({
       config: { [REASSIGN_AFTER_KEY]: String(healsAfterMs), ...config },
+      faults: this.#storeFaults,
       onChange: (rows) => {
         inspector.onChange(rows);
         this.onCommit();
-        const update = new PendingUpdate().toUpdate(cluster.controller.view());
+        const pending = new PendingUpdate();
+        if (this.reportsChangedRows) pending.add(rows);
+        const update = pending.toUpdate(cluster.controller.view());
         for (const listener of this.#listeners) listener(update);
       },
     });
@@ -71,6 +80,7 @@ export class SimulatedBrokers implements ClusterControls {
   ensure(_: unknown, options: ClusterControlOptions): ClusterControl {
     this.#options = options;
     this.cluster.controller.configureMoves(options.moves ?? DEFAULT_MOVE_OPTIONS);
+    this.cluster.controller.configureTenancy(options.tenancy ?? null);
     return this.#control;
   }
 
@@ -99,7 +109,8 @@ export class SimulatedBrokers implements ClusterControls {
   async failOver(meanwhile: () => Promise<void>): Promise<void> {
     const { cluster } = this;
     await cluster.controller.stop();
-    cluster.controller = cluster.newController();
+    cluster.controller = cluster.newController(this.#storeFaults);
+    cluster.controller.configureTenancy(this.#options.tenancy ?? null);
     this.inspector.onChange(null);
     await meanwhile();
     await cluster.controller.start();
