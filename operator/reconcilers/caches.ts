@@ -107,7 +107,7 @@ export class Caches {
     for (const topic of this.topics.list()) events.onTopic(topic);
     for (const user of this.users.list()) events.onUser(user);
     for (const schema of this.schemas.list()) events.onSchema(schema);
-    for (const cache of this.#watched()) cache.refresh();
+    for (const cache of [...this.#watched(), this.schemas]) cache.refresh();
   }
 
   /** Whether Clusters can be read. They are then reconciled, even if other kinds cannot be read. */
@@ -143,7 +143,7 @@ export class Caches {
   /** Namespaces are not among `all`, because a Cluster is reconciled without them. */
   #watched(): readonly Cache[] {
     const { cache } = this.selections;
-    return [...this.all(), this.schemas, ...(cache === null ? [] : [cache])];
+    return cache === null ? this.all() : [...this.all(), cache];
   }
 
   get(kind: OwnedKind, name: ObjectName): KubernetesObject | null {
@@ -156,6 +156,6 @@ export class Caches {
   }
 
   stop(): void {
-    for (const cache of this.#watched()) cache.stop();
+    for (const cache of [...this.#watched(), this.schemas]) cache.stop();
   }
 }

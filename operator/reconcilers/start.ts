@@ -61,7 +61,13 @@ export function startReconcilers(ports: ReconcilerPorts, options: ReconcilersOpt
     restMs: CLUSTER_REST_MS,
     reconcile: (key) => clusters.reconcile(key),
   });
-  const queues: Queues = { cluster: clusterQueue, ...tenants.queues, ...topics.queues, ...users.queues, ...schemas.queues };
+  const queues: Queues = {
+    cluster: clusterQueue,
+    ...tenants.queues,
+    ...topics.queues,
+    ...users.queues,
+    ...schemas.queues,
+  };
   const resync = every(ports.clock, RESYNC_MS, () => {
     for (const cluster of caches.clusters.list()) topics.resync(objectNameOf(cluster));
   });
