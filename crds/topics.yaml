@@ -335,6 +335,10 @@ spec:
                   enum:
                     - Delete
                     - Retain
+                skipDeletionDelay:
+                  type: boolean
+                  description: "Whether deleting the Topic deletes its records at once, without the Cluster's spec.topicDeletionDelay. It
+                    has no effect with deletionPolicy: Retain."
             status:
               type: object
               description: Observed state of the topic.

@@ -18,6 +18,7 @@ spec:
           - clusters
           - topics
           - users
+          - schemas
   variables:
     - name: fields
       expression: |-
@@ -157,7 +158,9 @@ spec:
         'spec.monitoring.networkPolicyPeers[].podSelector': ['matchLabels', 'matchExpressions'],
         'spec.monitoring.networkPolicyPeers[].podSelector.matchExpressions[]': ['key', 'operator', 'values'],
         'spec.monitoring.networkPolicyPeers[].ipBlock': ['cidr', 'except'],
-        'spec.allowedNamespaces': ['from', 'names', 'access', 'adoption', 'limits'],
+        'spec.allowedNamespaces': ['from', 'names', 'selector', 'access', 'adoption', 'limits'],
+        'spec.allowedNamespaces.selector': ['matchLabels', 'matchExpressions'],
+        'spec.allowedNamespaces.selector.matchExpressions[]': ['key', 'operator', 'values'],
         'spec.allowedNamespaces.access[]': ['namespaces', 'topics', 'groups', 'transactionalIds', 'allow'],
         'spec.allowedNamespaces.adoption[]': ['namespaces', 'topics'],
         'spec.allowedNamespaces.limits[]': ['namespaces', 'topicPrefixes', 'maxPartitions', 'replicationFactor', 'topicConfig', 'maxStorage', 'maxQuotas', 'totalQuotas'],
@@ -166,7 +169,7 @@ spec:
         'spec.allowedNamespaces.limits[].maxQuotas': ['producerByteRate', 'consumerByteRate', 'requestPercentage', 'controllerMutationRate'],
         'spec.allowedNamespaces.limits[].totalQuotas': ['producerByteRate', 'consumerByteRate']
         }, 'Topic': {
-        'spec': ['clusterRef', 'topicName', 'partitions', 'replicationFactor', 'config', 'unmanagedConfig', 'sharedWith', 'deletionPolicy'],
+        'spec': ['clusterRef', 'topicName', 'partitions', 'replicationFactor', 'config', 'unmanagedConfig', 'sharedWith', 'deletionPolicy', 'skipDeletionDelay'],
         'spec.clusterRef': ['name', 'namespace'],
         'spec.sharedWith': ['read', 'write']
         }, 'User': {
@@ -179,6 +182,11 @@ spec:
         'spec.quotas': ['producerByteRate', 'consumerByteRate', 'requestPercentage', 'controllerMutationRate'],
         'spec.secretMetadata': ['labels', 'annotations'],
         'spec.passwordSecretRef': ['name', 'key']
+        }, 'Schema': {
+        'spec': ['clusterRef', 'subject', 'schemaType', 'compatibility', 'versions'],
+        'spec.clusterRef': ['name', 'namespace'],
+        'spec.versions[]': ['schema', 'references'],
+        'spec.versions[].references[]': ['name', 'subject', 'version']
         }}[request.kind.kind]
     - name: children
       expression: |-
@@ -245,13 +253,17 @@ spec:
         'spec.monitoring.networkPolicyPeers[]': [{'key': 'namespaceSelector', 'path': 'spec.monitoring.networkPolicyPeers[].namespaceSelector'}, {'key': 'podSelector', 'path': 'spec.monitoring.networkPolicyPeers[].podSelector'}, {'key': 'ipBlock', 'path': 'spec.monitoring.networkPolicyPeers[].ipBlock'}],
         'spec.monitoring.networkPolicyPeers[].namespaceSelector': [{'key': 'matchExpressions', 'path': 'spec.monitoring.networkPolicyPeers[].namespaceSelector.matchExpressions[]'}],
         'spec.monitoring.networkPolicyPeers[].podSelector': [{'key': 'matchExpressions', 'path': 'spec.monitoring.networkPolicyPeers[].podSelector.matchExpressions[]'}],
-        'spec.allowedNamespaces': [{'key': 'access', 'path': 'spec.allowedNamespaces.access[]'}, {'key': 'adoption', 'path': 'spec.allowedNamespaces.adoption[]'}, {'key': 'limits', 'path': 'spec.allowedNamespaces.limits[]'}],
+        'spec.allowedNamespaces': [{'key': 'selector', 'path': 'spec.allowedNamespaces.selector'}, {'key': 'access', 'path': 'spec.allowedNamespaces.access[]'}, {'key': 'adoption', 'path': 'spec.allowedNamespaces.adoption[]'}, {'key': 'limits', 'path': 'spec.allowedNamespaces.limits[]'}],
+        'spec.allowedNamespaces.selector': [{'key': 'matchExpressions', 'path': 'spec.allowedNamespaces.selector.matchExpressions[]'}],
         'spec.allowedNamespaces.limits[]': [{'key': 'replicationFactor', 'path': 'spec.allowedNamespaces.limits[].replicationFactor'}, {'key': 'topicConfig', 'path': 'spec.allowedNamespaces.limits[].topicConfig[]'}, {'key': 'maxQuotas', 'path': 'spec.allowedNamespaces.limits[].maxQuotas'}, {'key': 'totalQuotas', 'path': 'spec.allowedNamespaces.limits[].totalQuotas'}]
         }, 'Topic': {
         'spec': [{'key': 'clusterRef', 'path': 'spec.clusterRef'}, {'key': 'sharedWith', 'path': 'spec.sharedWith'}]
         }, 'User': {
         'spec': [{'key': 'clusterRef', 'path': 'spec.clusterRef'}, {'key': 'authentication', 'path': 'spec.authentication'}, {'key': 'access', 'path': 'spec.access[]'}, {'key': 'acls', 'path': 'spec.acls[]'}, {'key': 'quotas', 'path': 'spec.quotas'}, {'key': 'secretMetadata', 'path': 'spec.secretMetadata'}, {'key': 'passwordSecretRef', 'path': 'spec.passwordSecretRef'}],
         'spec.acls[]': [{'key': 'resource', 'path': 'spec.acls[].resource'}]
+        }, 'Schema': {
+        'spec': [{'key': 'clusterRef', 'path': 'spec.clusterRef'}, {'key': 'versions', 'path': 'spec.versions[]'}],
+        'spec.versions[]': [{'key': 'references', 'path': 'spec.versions[].references[]'}]
         }}[request.kind.kind]
     - name: unknown
       expression: |-

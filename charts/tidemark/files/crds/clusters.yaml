@@ -4754,14 +4754,14 @@ spec:
                   default:
                     from: Same
                   x-kubernetes-validations:
-                    - rule: (has(self.from) && self.from == 'Names') == (has(self.names) && size(self.names) > 0)
-                      message: must have names if and only if from is Names; add names, or remove them
+                    - rule: (has(self.from) && self.from == 'Names') == ((has(self.names) && size(self.names) > 0) || has(self.selector))
+                      message: must have names or a selector if and only if from is Names; add one of them, or remove them
                   x-kubernetes-preserve-unknown-fields: true
                   properties:
                     from:
                       type: string
-                      description: "Same: only the Cluster's namespace. All: every namespace. Names: the Cluster's namespace and those in
-                        names."
+                      description: "Same: only the Cluster's namespace. All: every namespace. Names: the Cluster's namespace, those in names,
+                        and those that selector matches."
                       default: Same
                       enum:
                         - Same
@@ -4780,6 +4780,60 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                             message: must be lower-case letters, digits and '-', beginning and ending with a letter or digit
+                    selector:
+                      type: object
+                      description: "Selects additional namespaces by their labels, for from: Names. The users of a namespace that stops
+                        matching are deleted. Requires rbac.namespaces: true in the chart."
+                      x-kubernetes-validations:
+                        - rule: (has(self.matchLabels) && size(self.matchLabels) > 0) || (has(self.matchExpressions) &&
+                            size(self.matchExpressions) > 0)
+                          message: "must have matchLabels or matchExpressions; to allow every namespace, use from: All"
+                        - rule: "!has(self.matchExpressions) || self.matchExpressions.all(one, (one.operator in ['In', 'NotIn']) ==
+                            (has(one.values) && size(one.values) > 0))"
+                          message: must have values in an expression if and only if its operator is In or NotIn
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        matchLabels:
+                          type: object
+                          description: Required labels.
+                          maxProperties: 32
+                          additionalProperties:
+                            type: string
+                            maxLength: 63
+                            pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                        matchExpressions:
+                          type: array
+                          description: Requirements that must all hold.
+                          maxItems: 16
+                          items:
+                            type: object
+                            required:
+                              - key
+                              - operator
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              key:
+                                type: string
+                                description: Label key that the selector applies to.
+                                minLength: 1
+                                maxLength: 317
+                                pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                              operator:
+                                type: string
+                                description: How the label is compared.
+                                enum:
+                                  - In
+                                  - NotIn
+                                  - Exists
+                                  - DoesNotExist
+                              values:
+                                type: array
+                                description: Values for In and NotIn.
+                                maxItems: 64
+                                items:
+                                  type: string
+                                  maxLength: 63
+                                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                     access:
                       type: array
                       description: Resources on which Users of other namespaces may have ACLs, besides their own prefixes and topics, and the
