@@ -23,7 +23,9 @@ test("a Topic and a User are Stalled only when their Cluster has been missing fo
 
 test("while brokers start, only a Topic that they can never satisfy is Stalled", async () => {
   const world = new World();
-  world.kubernetes.put(clusterObject({ security: "Secure", allowedNamespaces: { from: "All" } }));
+  world.kubernetes.put(
+    clusterObject({ security: "Secure", allowedNamespaces: { from: "All", limits: [{ topicPrefixes: ["*"] }] } }),
+  );
   await world.pass();
   world.control.answers.set("createTopics", { kind: "failed", errorCode: 38, errorMessage: "too few brokers" });
   world.control.set({ condition: "active", brokers: [brokerWith(0)] });

@@ -100,7 +100,12 @@ export const coveredPaths: Readonly<Record<string, readonly string[]>> = {
   dockerfile: ["Dockerfile", ".dockerignore", "package/", "tools/image/"],
   "kubernetes-faults": [...INSTALLATION, "broker/process/", "broker/outage/", "controller/recovery/"],
   "kubernetes-security": [...INSTALLATION, "cli/doctor/", "cli/port-forward/", "common/adapters/tls/"],
-  "kubernetes-tenants": [...INSTALLATION, ...within("broker", "quotas registry security")],
+  "kubernetes-tenants": [
+    ...INSTALLATION,
+    ...within("broker", "quotas registry security"),
+    "cli/tenants/",
+    "controller/tenants/",
+  ],
   "kubernetes-data": [...INSTALLATION, ...OBJECT_STORE, "cli/backup/", "cli/mirror/", "controller/backup/"],
   "kubernetes-volumes": [...MOVES, "operator/reconcilers/cluster/"],
 };

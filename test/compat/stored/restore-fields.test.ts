@@ -43,6 +43,18 @@ test.each([
   ],
   ["demotions.json", { brokers: [...STORED_DEMOTIONS.map((demotion) => ({ demotion })), {}] }],
   ["4770da8/demotions.json", { brokers: [...STORED_DEMOTIONS.map((demotion) => ({ demotion })), {}] }],
+  [
+    "tenants.json",
+    {
+      topics: [
+        { owner: { skipsDeletionDelay: true }, shares: { read: ["r"], write: ["w"] }, budget: { verdict: "exceeded" } },
+      ],
+      security: {
+        users: [{ conditionalAcls: [{ condition: { namespace: "team", prefix: "team." } }] }],
+        acls: [{ condition: { namespace: "team", isOwnTopic: true } }],
+      },
+    },
+  ],
   ["releases.json", { history: { checkedEpoch: 1 }, brokers: [{ release: "0.8.0" }] }],
   ["synced-offsets.json", { topics: [{ config: { "flush.messages": "1" }, syncsWithUserTopics: true }, {}] }],
   ["surplus-copy.json", { partitions: [{ leader: 2, surplus: [2], knownLoss: { keptEpoch: 0, keptEnd: 20 } }] }],

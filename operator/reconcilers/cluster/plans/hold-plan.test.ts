@@ -160,12 +160,13 @@ test("the metrics tell a held Cluster from one that an older operator has opened
 });
 
 test("tenant limits that vanish from the spec apply until it says limits: []", async () => {
-  const world = await started({ allowedNamespaces: { from: "All", limits: [{ topicPrefixes: ["{namespace}."] }] } });
+  const world = await started({ allowedNamespaces: { from: "All", limits: [{ topicPrefixes: ["t."] }] } });
   const reason = (): string | undefined =>
     conditionOf(world.kubernetes.see("Topic", "orders", "team") as TopicResource, "Ready")?.reason;
   world.edit({ allowedNamespaces: { from: "All" } });
   world.kubernetes.failures.set("list Secret", { kind: "refused", status: 403, message: "forbidden" });
-  world.kubernetes.put(topicObject({ clusterRef: { name: "shop", namespace: "apps" } }, { namespace: "team" }));
+  const spec = { clusterRef: { name: "shop", namespace: "apps" }, topicName: "team.orders" };
+  world.kubernetes.put(topicObject(spec, { namespace: "team" }));
   await world.pass();
   expect(reason()).toBeUndefined();
   world.kubernetes.failures.clear();
