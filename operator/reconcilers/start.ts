@@ -4,10 +4,10 @@ import type { CacheEvents, Caches } from "./caches.ts";
 import type { OperatorSettings } from "./cluster/observation/cluster-observed.ts";
 import { ClusterReconciler } from "./cluster/cluster-reconciler.ts";
 import type { ReconcilerPorts } from "./ports.ts";
-import { startSchemas } from "./schema/start-schemas.ts";
-import { startTenants } from "./tenant/start-tenants.ts";
-import { startTopics } from "./topic/start-topics.ts";
-import { startUsers } from "./user/start-users.ts";
+import { type RunningSchemas, startSchemas } from "./schema/start-schemas.ts";
+import { type RunningTenants, startTenants } from "./tenant/start-tenants.ts";
+import { type RunningTopics, startTopics } from "./topic/start-topics.ts";
+import { type RunningUsers, startUsers } from "./user/start-users.ts";
 import { type Queue, WorkQueue } from "./work-queue.ts";
 
 export interface ReconcilersOptions {
@@ -71,7 +71,33 @@ export function startReconcilers(ports: ReconcilerPorts, options: ReconcilersOpt
   const resync = every(ports.clock, RESYNC_MS, () => {
     for (const cluster of caches.clusters.list()) topics.resync(objectNameOf(cluster));
   });
-  const events: CacheEvents = {
+  void electFirst(ports, clusters).then(() => {
+    if (phase === "stopped") return;
+    phase = "reconciling";
+    caches.listen(eventsFor({ clusterQueue, topics, users, schemas, tenants }));
+  });
+  return {
+    queueDepths: () => Object.entries(queues).map(([name, queue]) => [name, queue.depth]),
+    async stop() {
+      phase = "stopped";
+      resync.cancel();
+      caches.listen(null);
+      await Promise.all(Object.values(queues).map((queue) => queue.stop()));
+      clusters.stop();
+    },
+  };
+}
+
+interface Running {
+  readonly clusterQueue: WorkQueue;
+  readonly topics: RunningTopics;
+  readonly users: RunningUsers;
+  readonly schemas: RunningSchemas;
+  readonly tenants: RunningTenants;
+}
+
+function eventsFor({ clusterQueue, topics, users, schemas, tenants }: Running): CacheEvents {
+  return {
     onCluster(cluster) {
       const name = objectNameOf(cluster);
       clusterQueue.add(objectKey(name));
@@ -97,21 +123,6 @@ export function startReconcilers(ports: ReconcilerPorts, options: ReconcilersOpt
     onSchema: (read) => schemas.onSchema(read),
     onUserSecret: (name) => users.onSecret(name),
     onOwned: (name) => clusterQueue.add(objectKey(name)),
-  };
-  void electFirst(ports, clusters).then(() => {
-    if (phase === "stopped") return;
-    phase = "reconciling";
-    caches.listen(events);
-  });
-  return {
-    queueDepths: () => Object.entries(queues).map(([name, queue]) => [name, queue.depth]),
-    async stop() {
-      phase = "stopped";
-      resync.cancel();
-      caches.listen(null);
-      await Promise.all(Object.values(queues).map((queue) => queue.stop()));
-      clusters.stop();
-    },
   };
 }
 

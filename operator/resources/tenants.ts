@@ -2,7 +2,6 @@ import Type, { type Static } from "typebox";
 import { topicConfigKeys } from "#contract/config-keys.ts";
 import { matching, rules } from "./cel.ts";
 import { closed, namespaceName, onKubernetes, wholeNumber } from "./fields.ts";
-import { quantitySchema } from "./quantity-schema.ts";
 import { quotasSchema } from "./user.ts";
 
 /* What a Cluster lets Topics and Users of other namespaces do. */
@@ -95,6 +94,16 @@ const settingSchema = closed(
   },
 );
 
+/** Without CEL, whose cost in a list would exceed the API server's budget. */
+const storageSchema = Type.Unsafe<string | number>({
+  type: ["string", "integer"],
+  description: "Storage budget: the local bytes of the namespace's topics, times their replication factors.",
+  minimum: 1,
+  maxLength: 20,
+  "x-kubernetes-int-or-string": true,
+  ...matching("^(0[.][0-9]*[1-9]|[1-9][0-9]*([.][0-9]+)?)([KMGTPE]i|[kMGTPE])?$", "be a size such as 10Gi or 500M"),
+});
+
 const totalQuotasSchema = closed(
   {
     producerByteRate: Type.Optional(wholeNumber("Bytes per second that the namespace may produce to each broker.", 1)),
@@ -133,9 +142,7 @@ export const limitsSchema = closed(
         description: "Limits of topic settings. Each key comes from the first entry of limits that lists it.",
       }),
     ),
-    maxStorage: Type.Optional(
-      quantitySchema("Storage budget: the local bytes of the namespace's topics, times their replication factors."),
-    ),
+    maxStorage: Type.Optional(storageSchema),
     maxQuotas: Type.Optional(quotasSchema("Maximum quotas of each User, and the default for a User that sets none.")),
     totalQuotas: Type.Optional(totalQuotasSchema),
   },
