@@ -235,6 +235,16 @@ test.each([{}, { matchLabels: { kafka: "other" }, matchExpresions: [] }])(
   },
 );
 
+test("a selected tenant's names stay closed to a shorter namespace while the selector has no result", async () => {
+  const allowed = { names: ["te"], access: [{ groups: ["{namespace}*"] }] };
+  const world = await withTenant(allowed);
+  await apply(world, user("app", { access: [{ groups: ["te*"], allow: ["Read"] }] }, "te"));
+  world.edit({ allowedNamespaces: { from: "Names", ...allowed, selector: {} } });
+  await world.pass(LONG_MS);
+  const denied = [...world.control.security().acls.values()].filter(({ permission }) => permission === "DENY");
+  expect(denied).toMatchObject([{ principal: "User:te.app", resourceName: "team" }]);
+});
+
 describe("a tenant owns no prefix", () => {
   function ownedBy(world: World, namespace: string): string[] {
     const cluster = clusterWithLimits(world.caches, clusterRef)!;

@@ -5,7 +5,7 @@ import { PLACEHOLDER } from "#contract/tenancy.ts";
 import type { NamespaceGrant } from "../../resources/permissions.ts";
 import { kafkaEnumName, patternOf } from "../../resources/user-acls.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
-import { isAllowed } from "../cluster-reference.ts";
+import { knownTenantsOf } from "../cluster-reference.ts";
 import { conditionsOf, type TenantTopics } from "./topic-grants.ts";
 
 export interface RequestedPermissions extends TenantTopics {
@@ -104,9 +104,8 @@ function namesOfLongerNamespaces({ cluster, namespace, namespacesInUse }: Reques
       ),
     );
   if (!templatesOf(namespace).some(({ name }) => AMBIGUOUS.test(name))) return [];
-  return [...new Set([...(cluster.spec.allowedNamespaces?.names ?? []), ...namespacesInUse()])]
+  return knownTenantsOf(cluster, namespacesInUse())
     .filter((other) => other !== namespace && other.startsWith(namespace))
-    .filter((other) => other !== cluster.metadata.namespace && isAllowed(cluster, other))
     .flatMap((other) => templatesOf(other).map(({ resourceType, name }) => ({ resourceType, ...expand(name, other) })));
 }
 
