@@ -18,6 +18,9 @@ test("examples/production.yaml passes every check once it has a backup", async (
 const storage = (fields: object): Changes => ({ spec: { storage: { ...EXAMPLE.spec.storage, ...fields } } });
 const tenant = (clusterRef: object) => ({ metadata: { namespace: "billing", name: "t" }, spec: { clusterRef } });
 const DELETABLE = { "billing/topics": [tenant({ namespace: "kafka", name: "production" })] };
+const [OWN] = DELETABLE["billing/topics"];
+const UNDELAYED = { "billing/topics": [{ ...OWN, spec: { ...OWN!.spec, skipDeletionDelay: true } }] };
+const NOT_ALLOWED = { "billing/topics": [{ ...OWN, status: { conditions: [{ reason: "NamespaceNotAllowed" }] } }] };
 const UNSYNCED = { unsyncedBy: [configSources.topic] };
 
 test.each<[string, Changes, string]>([
@@ -64,6 +67,8 @@ test.each<[string, Changes, string]>([
   ["a tenant's deletable Topic", { api: DELETABLE }, "deletion warning"],
   ["the same with the default delay", { api: DELETABLE, spec: { topicDeletionDelay: undefined } }, "deletion warning"],
   ["the same without a delay", { api: DELETABLE, spec: { topicDeletionDelay: "0s" } }, "deletion failed"],
+  ["the same with skipDeletionDelay", { api: UNDELAYED, spec: { topicDeletionDelay: undefined } }, "deletion failed"],
+  ["the same from a namespace that is not allowed", { api: NOT_ALLOWED }, ""],
   ["another Cluster's deletable Topic", { api: { "billing/topics": [tenant({ name: "production" })] } }, ""],
   ["a CPU limit", { spec: { resources: { limits: { cpu: "2" } } } }, "resources failed"],
   ["a CPU limit from a LimitRange", { brokerPod: CPU_LIMIT }, "resources failed"],

@@ -139,12 +139,12 @@ function* deletion(facts: KubernetesFacts): Findings {
     yield warning("Topic deletions are not delayed.", consequence, fix);
   }
   const deletable = known(facts.topicResources).filter((topic) => topic.spec.deletionPolicy !== "Retain");
-  if (deletable.length > 0) {
-    const names = namesText(deletable.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
-    const commands = deletable.map((topic) => patchTopic(topic, { deletionPolicy: "Retain" }));
-    yield (isDelayed ? warning : failed)(
+  for (const [waits, topics] of Map.groupBy(deletable, (topic) => isDelayed && topic.spec.skipDeletionDelay !== true)) {
+    const names = namesText(topics.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
+    const commands = topics.map((topic) => patchTopic(topic, { deletionPolicy: "Retain" }));
+    yield (waits ? warning : failed)(
       `These Topics have deletionPolicy: Delete: ${names}.`,
-      `Deleting such a Topic, or its namespace, deletes its records ${isDelayed ? `after ${delay}` : "at once"}.`,
+      `Deleting such a Topic, or its namespace, deletes its records ${waits ? `after ${delay}` : "at once"}.`,
       fixOf(NO_EFFECT, topicsStep("Set spec.deletionPolicy: Retain on the Topics.", commands)),
     );
   }

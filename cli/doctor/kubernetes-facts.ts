@@ -82,7 +82,8 @@ async function topicResourcesOf(api: Api): Promise<TopicResource[]> {
   const { from, names = [], selector } = api.resource.spec.allowedNamespaces ?? {};
   const namespaces = from === "All" || selector !== undefined ? [null] : [...new Set([namespace, ...names])];
   const lists = await Promise.all(namespaces.map((one) => list<TopicResource>(api, collectionPath("Topic", one))));
-  return lists.flat().filter(({ metadata, spec: { clusterRef } }) => {
+  return lists.flat().filter(({ metadata, spec: { clusterRef }, status }) => {
+    if (status?.conditions?.some(({ reason }) => reason === "NamespaceNotAllowed") === true) return false;
     return clusterRef.name === name && (clusterRef.namespace ?? metadata.namespace) === namespace;
   });
 }
