@@ -140,7 +140,7 @@ describe("starting", () => {
     [[{ namespace: "other", topics: ["*"] }], kafkaErrors.TOPIC_AUTHORIZATION_FAILED],
     [[{ namespace: "shop", topics: ["ord*"] }], 0],
   ])("a tenant's topic needs an adoption grant, also after its Topic is gone: %j", async (adoption, errorCode) => {
-    const cluster = await started({ namespace: "kafka", adoption, creation: [], limits: [] });
+    const cluster = await started({ namespace: "kafka", adoption, creation: [], limits: [{ topicPrefixes: ["*"] }] });
     const topic = { name: "orders", partitionCount: 1, replicationFactor: 1, assignments: null, config: {} };
     await cluster.admin({ kind: "createTopics", topics: [{ ...topic, owner: TENANT }], validateOnly: false });
     expect(await cluster.mirror()).toBe(errorCode);

@@ -4,7 +4,8 @@ import { shownFailure } from "#contract/mirror.ts";
 import { matchesAny, unmatchedPatterns } from "#contract/name-patterns.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { ControllerView } from "../../controller/view.ts";
-import type { MirrorOverview, MirrorSelection, Tally } from "../ports/cluster-overview.ts";
+import type { MirrorOverview, MirrorSelection } from "../ports/cluster-overview.ts";
+import type { Tally } from "../ports/tally.ts";
 
 const NAMES_MAX = 3;
 

@@ -14,8 +14,8 @@ import {
   type ClusterOverview,
   NO_TALLY,
   type PartitionHealth,
-  type Tally,
 } from "../ports/cluster-overview.ts";
+import type { Tally } from "../ports/tally.ts";
 import type { Census } from "./census.ts";
 import {
   brokersIn,

@@ -10,7 +10,8 @@ import type { PartitionRow } from "#contract/rows.ts";
 import { skipAdviceOf } from "#contract/skip-advice.ts";
 import { advisedPartitionOf, isElectionAdvised, mergedWaits } from "#contract/wait-advice.ts";
 import type { ControllerView } from "../../controller/view.ts";
-import type { PartitionHealth, Tally } from "../ports/cluster-overview.ts";
+import type { PartitionHealth } from "../ports/cluster-overview.ts";
+import type { Tally } from "../ports/tally.ts";
 
 export interface MissingReplicas {
   /** The rows with a replica that `isLagging`. */

@@ -15,14 +15,8 @@ import type { SkipAdvice } from "#contract/skip-advice.ts";
 import type { StalledMoves } from "#contract/stalled-moves.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
 import type { NamedPartition } from "#contract/wait-advice.ts";
+import type { Tally } from "./tally.ts";
 import type { TenantOverview, TenantProblems } from "./tenant-overview.ts";
-
-/** Some partitions: how many, and the first few for a message. */
-export interface Tally {
-  readonly count: number;
-  /** In a cluster orders-3, in a topic 3. */
-  readonly names: readonly string[];
-}
 
 /** What is wrong with the partitions of a cluster or of a topic, or under way. */
 export interface PartitionHealth {

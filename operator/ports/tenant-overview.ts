@@ -1,7 +1,7 @@
 import type { WaitingDeadLetters } from "#contract/dead-letters.ts";
 import type { TenantLimits } from "#contract/tenancy.ts";
 import type { StorageVerdict } from "#contract/tenant-storage.ts";
-import type { Tally } from "./cluster-overview.ts";
+import type { Tally } from "./tally.ts";
 
 /** The limits of a tenant's total usage. */
 export type UsageLimits = Pick<TenantLimits, "maxPartitions" | "maxStorageBytes" | "totalQuotas">;

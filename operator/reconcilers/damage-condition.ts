@@ -1,6 +1,7 @@
 import { describeRanges } from "#base/offset-ranges.ts";
 import { describeSkip, SKIP_BLOCKED, skipArguments } from "#contract/skip-advice.ts";
-import { listNames, type PartitionHealth, type Tally } from "../ports/cluster-overview.ts";
+import { listNames, type PartitionHealth } from "../ports/cluster-overview.ts";
+import type { Tally } from "../ports/tally.ts";
 import type { ObjectName } from "../ports/kubernetes.ts";
 import { type ConditionState, condition } from "./conditions.ts";
 

@@ -1,4 +1,5 @@
-import { listNames, type Tally } from "../../ports/cluster-overview.ts";
+import { listNames } from "../../ports/cluster-overview.ts";
+import type { Tally } from "../../ports/tally.ts";
 import type { KubernetesEvent } from "../../ports/kubernetes.ts";
 import type { TenantProblems } from "../../ports/tenant-overview.ts";
 import { type StorageState, storageText, type TenantReport } from "../../specs/tenant-report.ts";

@@ -78,7 +78,8 @@ test("a tenant sees its own limits and usage in its namespace, and the administr
     },
   });
   expect(dataOf(configMapOf(world))["summary"]).toBe(
-    "partitions: 2 of 10\nstorage: 1.15 GiB of 10 GiB\ntraffic: 11.7 KiB/s in, 0 B/s out\nthrottled by quotas: 250 ms/s\n",
+    "partitions: 2 of 10\nstorage: 1.15 GiB of 10 GiB\ntraffic: 11.7 KiB/s in, 0 B/s out\n" +
+      "throttled by quotas: 250 ms/s\n",
   );
   expect(JSON.stringify(configMapOf(world))).not.toMatch(/shipping|777/);
   expect(listOf(world)).toMatchObject([

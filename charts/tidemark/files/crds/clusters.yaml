@@ -5108,13 +5108,10 @@ spec:
                                     maxLength: 64
                           maxStorage:
                             description: "Storage budget: the local bytes of the namespace's topics, times their replication factors."
-                            maxLength: 40
+                            minimum: 1
+                            maxLength: 20
                             x-kubernetes-int-or-string: true
-                            x-kubernetes-validations:
-                              - rule: isQuantity(string(self))
-                                message: must be a quantity such as 10Gi or 500M
-                              - rule: "!isQuantity(string(self)) || quantity(string(self)).isGreaterThan(quantity('0'))"
-                                message: must be greater than 0, such as 10Gi or 500M
+                            pattern: ^(0[.][0-9]*[1-9]|[1-9][0-9]*([.][0-9]+)?)([KMGTPE]i|[kMGTPE])?$
                           maxQuotas:
                             type: object
                             description: Maximum quotas of each User, and the default for a User that sets none.

@@ -5,10 +5,10 @@ import {
   demotedBrokers,
   NO_TALLY,
   listNames,
-  type Tally,
   usedStoreOf,
   vacatedBrokers,
 } from "../../../ports/cluster-overview.ts";
+import type { Tally } from "../../../ports/tally.ts";
 import { blockingBrokerOf, blockingDemotionText, isRunningDemoted } from "../demotion/blocking-demotion.ts";
 import { type BrokerPod, isPermanentlyStuck, sidecarProblemOf } from "../observation/pods.ts";
 
