@@ -136,6 +136,18 @@ function requestsOf(random: SeededRandom): Event {
   return { kind: "requests", requests };
 }
 
+/** One tenant adds partitions under each of its names. Each request alone often fits its limit. */
+function burstOf(random: SeededRandom, namespace: string): Event {
+  const requests = topicsOf(namespace).flatMap((topic): ClientRequest[] => {
+    const request = { namespace, user: "app", topic, retentionMs: DAY_MS };
+    return [
+      { ...request, action: "create", partitions: random.between(1, 3) },
+      { ...request, action: "grow", partitions: random.between(1, 4) },
+    ];
+  });
+  return { kind: "requests", requests };
+}
+
 /** The administrator deletes a topic, and another client takes its name at once. */
 function reuseOf(random: SeededRandom): Event {
   const request = { user: "app", topic: random.pick(TOPICS) };
@@ -164,6 +176,7 @@ function eventOf(random: SeededRandom): Event {
     () => topicEditOf(random, namespaceOf(random)),
     () => requestsOf(random),
     () => requestsOf(random),
+    () => burstOf(random, namespace),
     () => reuseOf(random),
     () => fault,
   ])();
