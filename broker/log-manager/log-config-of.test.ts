@@ -36,3 +36,14 @@ test("only a topic whose row enables tiering has its settings, with Kafka's −2
     { localRetentionMs: 5000, localRetentionBytes: 100, isCopyDisabled: false },
   ]);
 });
+
+test("a storage budget limits how long the files of deleted segments stay on disk", () => {
+  const budget = { verdict: "ok", segmentBytes: 1_048_576 } as const;
+  const topics = [
+    { ...rows.topics[0]!, name: "long", config: { "file.delete.delay.ms": "86400000" }, budget },
+    { ...rows.topics[0]!, name: "short", config: { "file.delete.delay.ms": "5" }, budget },
+    { ...rows.topics[0]!, name: "unlimited", config: { "file.delete.delay.ms": "86400000" } },
+  ];
+  const configOf = earlierLogConfigs({ ...rows, topics }, { broker: "1", static: {} });
+  expect(topics.map(({ name }) => configOf(name).fileDeleteDelayMs)).toEqual([60_000, 5, 86_400_000]);
+});

@@ -18,10 +18,14 @@ function withTiering(config: TopicConfig, { tiering }: TopicRow): LogConfig {
   return { ...config, tiering: { localRetentionMs, localRetentionBytes, isCopyDisabled, ...lag } };
 }
 
+/** Deleted segments do not count towards a storage budget, so their files must not stay longer than Kafka's default. */
+const BUDGET_DELETE_DELAY_MS_MAX = 60_000;
+
 function withBudget(config: LogConfig, topic: TopicRow): LogConfig {
   if (topic.budget === undefined) return config;
   const segmentBytes = Math.min(config.segmentBytes, topic.budget.segmentBytes);
-  return { ...config, segmentBytes, ...(isLimitedByBudget(topic) && { isRetentionUrgent: true }) };
+  const fileDeleteDelayMs = Math.min(config.fileDeleteDelayMs, BUDGET_DELETE_DELAY_MS_MAX);
+  return { ...config, segmentBytes, fileDeleteDelayMs, ...(isLimitedByBudget(topic) && { isRetentionUrgent: true }) };
 }
 
 function withRow(config: TopicConfig, topic: TopicRow): LogConfig {
