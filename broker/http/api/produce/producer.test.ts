@@ -6,8 +6,11 @@ import { TestBroker } from "../../../testing/test-broker.ts";
 import { type BatchOutcome, Producer } from "./producer.ts";
 import { RecordAccumulator } from "./record-accumulator.ts";
 
-/** Sends one record to a topic with this verdict of its storage budget. `outcomes` is filled with the response. */
-async function sendUnder(verdict: StorageVerdict, valueBytes: number) {
+/**
+ * Sends one record to a topic with this verdict of its storage budget. `outcomes` is filled with the response. The
+ * sender's row of the topic has `staleVerdict`.
+ */
+async function sendUnder(verdict: StorageVerdict, valueBytes: number, staleVerdict = verdict) {
   const broker = new TestBroker();
   broker.admin = async () => ({ kind: "allocateProducerIds", first: 7, count: 1000 });
   const [replica] = broker.addTopic({ name: "t", id: 1, config: { "max.message.bytes": "9000000" } });
@@ -18,7 +21,8 @@ async function sendUnder(verdict: StorageVerdict, valueBytes: number) {
   records.add(0, { key: null, value: Buffer.alloc(valueBytes), timestamp: 1, headers: [] });
   const outcomes: BatchOutcome[] = [];
   const producer = new Producer({ broker: broker.context, peers });
-  void producer.send(topic, records).then((sent) => outcomes.push(...sent.values()));
+  const stale = { ...topic, budget: { ...topic.budget, verdict: staleVerdict } };
+  void producer.send(stale, records).then((sent) => outcomes.push(...sent.values()));
   await settle();
   replica!.commit();
   await settle();
@@ -31,6 +35,11 @@ test("near a storage budget, the response is delayed once for the bytes above th
   expect(outcomes).toEqual([]);
   await broker.clock.advance(20);
   expect(outcomes).toEqual([{ kind: "appended", baseOffset: 0 }]);
+});
+
+test("the current verdict applies, not the verdict from when a stream opened", async () => {
+  expect((await sendUnder("throttled", 1.5 * 1024 * 1024, "ok")).outcomes).toEqual([]);
+  expect((await sendUnder("ok", 1.5 * 1024 * 1024, "throttled")).outcomes).toHaveLength(1);
 });
 
 test("above a storage budget, records fail at once, and the client may retry", async () => {

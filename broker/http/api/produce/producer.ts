@@ -79,7 +79,9 @@ export class Producer {
     );
     await Promise.all(sends);
     await this.#throttleFor(topic, records.sizeBytes);
-    if (isLimitedByBudget(topic)) await this.#throttleForBudget(topic, records.sizeBytes);
+    // A stream of lines passes the row from when it opened, and the verdict may have changed since.
+    const current = this.#broker.image.topic(topic.topicId) ?? topic;
+    if (isLimitedByBudget(current)) await this.#throttleForBudget(current, records.sizeBytes);
     return outcomes;
   }
 
