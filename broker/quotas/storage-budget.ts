@@ -23,6 +23,14 @@ export const BUDGET_FAULT = {
     "administrator to raise maxStorage",
 } as const;
 
+/** For tombstones that could overtake a rejected batch of their producer. */
+export const UNKNOWN_PRODUCER_FAULT = {
+  code: kafkaErrors.KAFKA_STORAGE_ERROR,
+  message:
+    "the topic's namespace exceeds its storage budget, and the partition does not have this producer's earlier " +
+    "batches; write the tombstones with a new producer",
+} as const;
+
 function usageOf(topic: TopicRow): [name: string, rate: Rate] {
   const verdict = isOverBudget(topic) ? "exceeded" : "throttled";
   return [`storage_budget ${verdict} ${countingNamespaceOf(topic)}`, RATES[verdict]];

@@ -19,7 +19,7 @@ export type ReplicaLog = Pick<
 > & {
   readonly producers: Pick<
     Replica["log"]["producers"],
-    "describe" | "hasOpenTransaction" | "openTransactionOf" | "lastOffsetOf"
+    "describe" | "has" | "hasOpenTransaction" | "openTransactionOf" | "lastOffsetOf"
   >;
 };
 

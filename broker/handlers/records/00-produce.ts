@@ -42,7 +42,7 @@ import {
   topicByName,
   topicByNameFor,
 } from "../shared/leaders.ts";
-import { diskRejection, isAdmittedByBudget, retained, SHARED_BYTES_MAX } from "./append-limits.ts";
+import { budgetFault, diskRejection, retained, SHARED_BYTES_MAX } from "./append-limits.ts";
 import { ProduceTransaction, transactionalIdOf, writerOf } from "./produce-transaction.ts";
 import type { HostedReplica } from "../../replication/hosted-replica.ts";
 import { storedCompression } from "./stored-compression.ts";
@@ -300,9 +300,8 @@ class ProduceOperation {
     const { topic, batch, config, answer } = incoming;
     if (!this.#validate(batch, fault, answer)) return;
     if (!this.#broker.space.isEnough && !this.#fits(topic, batch, answer)) return;
-    if (isLimitedByBudget(topic) && !isAdmittedByBudget(this.#broker, this.#call, incoming)) {
-      return this.#setError(BUDGET_FAULT, answer);
-    }
+    const overBudget = isLimitedByBudget(topic) ? budgetFault(this.#broker, this.#call, incoming) : null;
+    if (overBudget !== null) return this.#setError(overBudget, answer);
     this.#open++;
     const compression = storedCompression(batch, config);
     if (compression === null) this.#appendFitting(incoming);

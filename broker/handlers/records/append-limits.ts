@@ -3,8 +3,11 @@ import type { PartitionIndex, TopicId } from "#base/ids.ts";
 import type { TopicConfig } from "#contract/config-values.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { isOverBudget } from "#contract/tenant-storage.ts";
+import type { BatchFault } from "#protocol/records/record-batch-validation.ts";
+import { baseSequenceOf, producerIdOf } from "#protocol/records/record-batch.ts";
 import type { BrokerContext } from "../../context/context.ts";
-import { acceptsTombstones, chargeBudget } from "../../quotas/storage-budget.ts";
+import { acceptsTombstones, BUDGET_FAULT, chargeBudget, UNKNOWN_PRODUCER_FAULT } from "../../quotas/storage-budget.ts";
+import type { HostedReplica } from "../../replication/hosted-replica.ts";
 import type { Rejection } from "../../replication/replica-answers.ts";
 import { type Call, NO_LISTENER } from "../handler.ts";
 
@@ -34,21 +37,38 @@ export function diskRejection(
   return { kind: "refused", errorCode: kafkaErrors.KAFKA_STORAGE_ERROR, errorMessage };
 }
 
+interface BudgetedAppend {
+  readonly topic: TopicRow;
+  readonly config: TopicConfig;
+  readonly replica: HostedReplica;
+  readonly batch: Uint8Array;
+}
+
 /**
- * Whether the storage budget admits a valid batch for a limited topic. Throttles the client if so. Above the budget,
+ * Null if the storage budget admits a valid batch for a limited topic. Throttles the client if so. Above the budget,
  * the validation has rejected a compacted topic's batches that have other records than tombstones.
  */
-export function isAdmittedByBudget(
+export function budgetFault(
   { quotas }: BrokerContext,
   call: Call<unknown>,
-  { topic, config, batch }: { readonly topic: TopicRow; readonly config: TopicConfig; readonly batch: Uint8Array },
-): boolean {
+  { topic, config, replica, batch }: BudgetedAppend,
+): BatchFault | null {
   if (isOverBudget(topic)) {
-    if (!config.isCompacted || !acceptsTombstones(quotas, topic)) return false;
+    if (!config.isCompacted || !acceptsTombstones(quotas, topic)) return BUDGET_FAULT;
+    if (mayOvertake(replica, batch)) return UNKNOWN_PRODUCER_FAULT;
   } else if (call.listener === NO_LISTENER) {
     // Connections between brokers are never throttled: the sender of HTTP records or dead letters charges them.
-    return true;
+    return null;
   }
   call.throttleFor(chargeBudget(quotas, topic, batch.length));
-  return true;
+  return null;
+}
+
+/**
+ * A log lets an unknown producer start at any sequence, so its tombstones could overtake a batch that was rejected and
+ * will be retried. The log itself rejects a known producer's new epoch unless it starts at sequence 0.
+ */
+function mayOvertake({ log }: HostedReplica, batch: Uint8Array): boolean {
+  const producerId = producerIdOf(batch, 0);
+  return producerId >= 0 && baseSequenceOf(batch, 0) > 0 && !log.producers.has(producerId);
 }

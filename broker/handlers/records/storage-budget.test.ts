@@ -5,6 +5,7 @@ import type { StorageVerdict } from "#contract/tenant-storage.ts";
 import { produce } from "#protocol/apis/00-produce.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import type { BatchOptions } from "#protocol/records/record-batch-writer.ts";
+import type { ProducerStates } from "../../storage/producers/producer-state.ts";
 import { TestBroker } from "../../testing/test-broker.ts";
 
 const { NONE, KAFKA_STORAGE_ERROR } = kafkaErrors;
@@ -66,6 +67,21 @@ describe("above the budget", () => {
     }
     codes.push((await send(broker, "plain", { values: [null], compression })).errorCode);
     expect(codes).toEqual([NONE, KAFKA_STORAGE_ERROR, KAFKA_STORAGE_ERROR, KAFKA_STORAGE_ERROR]);
+  });
+
+  test("a tombstone does not overtake a rejected batch of a producer that the partition does not know", async () => {
+    const broker = new TestBroker();
+    const [replica] = broker.addTopic({ name: "t", id: 1, config: { "cleanup.policy": "compact" } });
+    const budget = { verdict: "exceeded", segmentBytes: 1024 * 1024 } as const;
+    broker.apply({ topics: [{ ...broker.image.topicByName("t")!, madeIn: "team", budget }] });
+    const sendAt = async (baseSequence: number, value: string | null) =>
+      (await send(broker, "t", { values: [value], producer: { id: 7, epoch: 0, baseSequence } })).errorCode;
+    expect([await sendAt(0, "v"), await sendAt(1, null)]).toEqual([KAFKA_STORAGE_ERROR, KAFKA_STORAGE_ERROR]);
+    expect(await sendAt(0, null)).toBe(NONE);
+    // A FakeReplica does not record the producers of its batches.
+    const { bytes, baseOffset } = replica!.kept[0]!;
+    (replica!.log.producers as ProducerStates).update(bytes, 0, { lastOffset: baseOffset, nowMs: 0 });
+    expect(await sendAt(1, null)).toBe(NONE);
   });
 
   test("many connections cannot exceed the rate of tombstones", async () => {

@@ -47,3 +47,26 @@ test("above a storage budget, records fail at once, and the client may retry", a
   const message = expect.stringMatching(/exceeds its storage budget.*maxStorage$/);
   expect(outcomes).toEqual([{ kind: "failed", isRetriable: true, message }]);
 });
+
+test("above a storage budget, tombstones are written although the partition has expired the producer", async () => {
+  const broker = new TestBroker();
+  broker.admin = async () => ({ kind: "allocateProducerIds", first: 7, count: 1000 });
+  const [replica] = broker.addTopic({ name: "t", id: 1, config: { "cleanup.policy": "compact" } });
+  const budget = { verdict: "exceeded", segmentBytes: 1024 * 1024 } as const;
+  const topic = { ...broker.image.topicByName("t")!, madeIn: "team", budget };
+  broker.apply({ topics: [topic] });
+  const peers = new Peers(null as never, { broker: broker.context, onBug: (error) => broker.bugs.push(error) });
+  const producer = new Producer({ broker: broker.context, peers });
+  const outcomes: BatchOutcome[] = [];
+  // A FakeReplica remembers no producer.
+  for (let count = 0; count < 2; count++) {
+    const records = new RecordAccumulator(1000);
+    records.add(0, { key: Buffer.from("k"), value: null, timestamp: 1, headers: [] });
+    void producer.send(topic, records).then((sent) => outcomes.push(...sent.values()));
+    await settle();
+    await broker.clock.advance(100);
+    replica!.commit();
+    await settle();
+  }
+  expect(outcomes).toEqual([0, 1].map((baseOffset) => ({ kind: "appended", baseOffset })));
+});

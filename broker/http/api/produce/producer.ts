@@ -6,7 +6,7 @@ import { isLimitedByBudget, isOverBudget } from "#contract/tenant-storage.ts";
 import type { BrokerContext } from "../../../context/context.ts";
 import { leaderOf, unlessMoved } from "../../../peers/partition-leader.ts";
 import type { Peers } from "../../../peers/peers.ts";
-import { BUDGET_FAULT, chargeBudget } from "../../../quotas/storage-budget.ts";
+import { BUDGET_FAULT, chargeBudget, UNKNOWN_PRODUCER_FAULT } from "../../../quotas/storage-budget.ts";
 import { produce } from "#protocol/apis/00-produce.ts";
 import type { RecordBatchWriter } from "#protocol/records/record-batch-writer.ts";
 import { type ProducerSession, SessionPool } from "./producer-sessions.ts";
@@ -243,7 +243,7 @@ function judged(
   isUnsure: boolean,
 ): Attempt {
   const why = errorMessage === null ? kafkaErrorName(errorCode) : `${kafkaErrorName(errorCode)}: ${errorMessage}`;
-  if (SESSION_ERRORS.has(errorCode)) {
+  if (SESSION_ERRORS.has(errorCode) || errorMessage === UNKNOWN_PRODUCER_FAULT.message) {
     if (!isUnsure) return { kind: "again", why, mayHaveAppended: false, isSessionUnknown: true };
     return { kind: "done", outcome: failed(`${why}; the batch may have been appended`, true) };
   }
