@@ -42,7 +42,11 @@ export const budgetWaitMs = ({ usages }: ClientQuotas, topic: TopicRow): number 
 
 /** Counts a write to a limited topic. Returns how long the writer must wait, in milliseconds. */
 export function chargeBudget(quotas: ClientQuotas, topic: TopicRow, sizeBytes: number): number {
-  quotas.usages.add(...usageOf(topic), sizeBytes);
+  const { usages } = quotas;
+  const [name, rate] = usageOf(topic);
+  // Debt that no writer waits for would pile up. Above the budget, `acceptsTombstones` bounds it, and needs every byte.
+  const bytesToCap = usages.left(name, rate) + (rate.perSecond * THROTTLE_MS_MAX) / 1000;
+  usages.add(name, rate, isOverBudget(topic) ? sizeBytes : Math.min(sizeBytes, bytesToCap));
   const waitMs = budgetWaitMs(quotas, topic);
   if (waitMs > 0) quotas.note("storage_budget", waitMs);
   return waitMs;

@@ -48,6 +48,14 @@ test("near the budget, a tenant's topics share one rate, and other tenants have 
   expect(responses).toMatchObject([0, 717, 0].map((throttleTimeMs) => ({ errorCode: NONE, throttleTimeMs })));
 });
 
+test("near the budget, throttling ends 10 s after the last write, however much was written", async () => {
+  const broker = brokerWith("throttled");
+  for (let count = 0; count < 14; count++) await send(broker, "plain", { values: [LARGE] });
+  expect(await send(broker, "plain", { values: [LARGE] })).toMatchObject({ throttleTimeMs: 10_000 });
+  await broker.clock.advance(10_001);
+  expect(await send(broker, "plain", { values: ["v"] })).toMatchObject({ errorCode: NONE, throttleTimeMs: 0 });
+});
+
 describe("above the budget", () => {
   test("a write gets the error of a full disk, and another tenant is not affected", async () => {
     const broker = brokerWith("exceeded");
