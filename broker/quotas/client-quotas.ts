@@ -48,6 +48,8 @@ const WITHOUT_TENANTS: TenantSource = { security: null, totalQuotas: undefined }
 export class ClientQuotas {
   readonly usages: Usages;
   readonly tenantTraffic: TenantTraffic;
+  readonly #clock: Clock;
+  #budgetUsages: Usages | null = null;
   readonly #quotas: () => Quotas;
   readonly #throttled = new Map<ThrottleReason, Throttled>();
 
@@ -55,7 +57,13 @@ export class ClientQuotas {
   constructor(clock: Clock, quotas: () => Quotas, memory?: StatePool, tenants: TenantSource = WITHOUT_TENANTS) {
     this.usages = new Usages(clock, memory);
     this.tenantTraffic = new TenantTraffic(clock, tenants);
+    this.#clock = clock;
     this.#quotas = quotas;
+  }
+
+  /** Of tenants' storage budgets. Separate from the clients' usages, which may share a limiter when memory is short. */
+  get budgetUsages(): Usages {
+    return (this.#budgetUsages ??= new Usages(this.#clock));
   }
 
   /** The same as long as no quota has changed. */

@@ -37,16 +37,16 @@ function usageOf(topic: TopicRow): [name: string, rate: Rate] {
 }
 
 /** How long writers to a limited topic must wait, in milliseconds. */
-export const budgetWaitMs = ({ usages }: ClientQuotas, topic: TopicRow): number =>
-  Math.min(THROTTLE_MS_MAX, usages.waitMs(...usageOf(topic)));
+export const budgetWaitMs = ({ budgetUsages }: ClientQuotas, topic: TopicRow): number =>
+  Math.min(THROTTLE_MS_MAX, budgetUsages.waitMs(...usageOf(topic)));
 
 /** Counts a write to a limited topic. Returns how long the writer must wait, in milliseconds. */
 export function chargeBudget(quotas: ClientQuotas, topic: TopicRow, sizeBytes: number): number {
-  const { usages } = quotas;
+  const { budgetUsages } = quotas;
   const [name, rate] = usageOf(topic);
   // Debt that no writer waits for would pile up. Above the budget, `acceptsTombstones` bounds it, and needs every byte.
-  const bytesToCap = usages.left(name, rate) + (rate.perSecond * THROTTLE_MS_MAX) / 1000;
-  usages.add(name, rate, isOverBudget(topic) ? sizeBytes : Math.min(sizeBytes, bytesToCap));
+  const bytesToCap = budgetUsages.left(name, rate) + (rate.perSecond * THROTTLE_MS_MAX) / 1000;
+  budgetUsages.add(name, rate, isOverBudget(topic) ? sizeBytes : Math.min(sizeBytes, bytesToCap));
   const waitMs = budgetWaitMs(quotas, topic);
   if (waitMs > 0) quotas.note("storage_budget", waitMs);
   return waitMs;
