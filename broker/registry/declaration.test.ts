@@ -204,11 +204,25 @@ describe("a level", () => {
     expect([await problemOf([A], { level: "NONE" }), await level()]).toEqual(["weakerLevel", "FULL"]);
   });
 
-  test("of another namespace's Schema is neither weakened nor taken over", async () => {
+  const acls = [declarationAcl("orders", "ALL")];
+
+  test("of a tenant's Schema is taken over by an administrator's Schema with the same level", async () => {
+    const ofPlatform = { level: "FULL", namespace: "platform" } as const;
+    await apply([A], { level: "FULL", acls });
+    await apply([A], ofPlatform);
+    const { logEnd } = scene.replica;
+    await apply([A], { level: "FULL", acls });
+    await apply([A], ofPlatform);
+    const problem = await problemOf([A], { level: "NONE", acls });
+    expect([problem, await level(), scene.replica.logEnd]).toEqual(["weakerLevel", "FULL", logEnd]);
+    expect((await apply([A], { ...ofPlatform, level: "FORWARD" })).level).toBe("FORWARD");
+  });
+
+  test("of another namespace's Schema is neither weakened nor taken over by a tenant", async () => {
     await apply([A], { level: "FULL", namespace: "platform" });
     const { logEnd } = scene.replica;
-    const problems = [await problemOf([A], { level: "NONE" }), await problemOf([A], { level: "FULL" })];
-    expect([problems, (await apply([A])).level, scene.replica.logEnd]).toEqual([
+    const problems = [await problemOf([A], { level: "NONE", acls }), await problemOf([A], { level: "FULL", acls })];
+    expect([problems, (await apply([A], { acls })).level, scene.replica.logEnd]).toEqual([
       ["weakerLevel", undefined],
       "FULL",
       logEnd,

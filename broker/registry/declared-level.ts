@@ -22,15 +22,18 @@ export function declareLevel(execution: Execution, request: RequestOf<"declareLe
   const scope = subjectOf(request.subject);
   authorize(execution, "Write", scope);
   const config = state.ownConfig(scope);
-  const isDeclared = config?.declared?.namespace === namespace;
-  const replaced = isDeclared ? config.declared?.replaced : state.ownLevel(scope);
+  const earlier = config?.declared;
+  const isOwn = earlier?.namespace === namespace;
+  // An administrator takes an equal level over. Otherwise, the tenant that declared it first could still weaken it.
+  const isReplacing = isOwn || (earlier !== undefined && config?.level === request.level && access.mayAlterCluster);
+  const replaced = isReplacing ? earlier?.replaced : state.ownLevel(scope);
   const context = prefixOf(contextOf(scope));
   const required = replaced ?? state.ownLevel(context) ?? state.ownLevel("");
   const isAllowed = request.level === undefined || required === undefined || includes(request.level, required);
   const declared = isAllowed && request.level !== replaced ? request.level : undefined;
   const level = declared ?? replaced ?? state.level(context);
   const body: DeclaredLevelBody = { level, isAllowed, mayLackSchemas: state.mayLackSchemas };
-  const isStored = isDeclared ? config.level === declared : declared === undefined;
+  const isStored = isReplacing ? isOwn && config?.level === declared : declared === undefined;
   if (isStored) return { body };
   if (declared !== undefined) {
     const mayStore = access.sees(scope, "AlterConfigs") && !state.mode(scope).startsWith("READONLY");
