@@ -93,6 +93,19 @@ describe("versions", () => {
     ]);
   });
 
+  test("after an invalid one are not parsed", async () => {
+    await apply([A]);
+    let lookUpCount = 0;
+    beforeRequest = async ({ operation }) => operation === "lookUp" && lookUpCount++;
+    expect([await problemOf([A, "{", "[", B]), lookUpCount]).toEqual(["invalid", 2]);
+  });
+
+  test("can reference an earlier one that is also new", async () => {
+    await apply([A]);
+    const referring = { ...referrer("Money", subject), references: [{ name: "Money", subject, version: 2 }] };
+    expect(await problemOf([A, record("Money"), referring], { level: "NONE" })).toBeUndefined();
+  });
+
   test("that are equal are registered once", async () => {
     expect([await problemOf([A, B, A]), await stored()]).toEqual(["outOfOrder", [1, 2]]);
   });

@@ -102,6 +102,11 @@ class Declaring {
       const response = await this.#ask({ operation: "lookUp", subject, schema, deleted: true });
       if (!response.ok) {
         if (response.status >= 500) throw stopOf(response);
+        if (response.code === RegistryErrorCode.invalidSchema) {
+          // Each invalid entry can cost seconds of the thread. A missing reference may name an earlier entry.
+          const stop = await this.#explain(response, index);
+          if (stop.problem.kind === "invalid") throw stop;
+        }
         firstMissing ??= { index, failure: response };
         continue;
       }

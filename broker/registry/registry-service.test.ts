@@ -60,6 +60,17 @@ test("the thread's time of every attempt is charged, and is not part of the resp
   expect([response, chargedMs]).toEqual([{ ok: true, body: 1 }, 42]);
 });
 
+test("a Schema's result has the thread's time of all its requests", async () => {
+  const { broker, service } = start();
+  broker.addTopic({ ...TOPIC, leader: 2 });
+  broker.apply({ brokers: broker.image.brokers().map((row) => ({ ...row, abilities: ABILITIES })) });
+  const messages = ['{"ok":true,"body":{},"threadMs":30}', '{"ok":false,"status":403,"code":40301,"threadMs":12}'];
+  const nextBody = () => ({ errorCode: 0, message: Buffer.from(messages.shift()!) });
+  broker.ask = (async () => ({ kind: "answered", body: nextBody() })) as AskBroker;
+  const result = await service.declare({ subject: "a", schemaType: "AVRO", versions: [], namespace: "a", acls: [] });
+  expect(result).toMatchObject({ problem: { kind: "denied" }, threadMs: 42 });
+});
+
 test("a schema or metadata beyond a limit is rejected without the leader", async () => {
   const { ask } = start();
   const deep = JSON.parse(`${'{"a":'.repeat(100_000)}1${"}".repeat(100_000)}`) as Record<string, unknown>;

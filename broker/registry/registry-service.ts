@@ -129,9 +129,12 @@ export class RegistryService implements HostedRegistry {
     // An ACL can name only users and groups.
     const caller = { principal: `Namespace:${namespace}`, host: "", tenant: { namespace, acls } };
     const untilMs = clock.monotonic() + DECLARATION_MS_MAX;
-    return declare(declaration, async (request) =>
-      clock.monotonic() < untilMs ? this.ask(request, caller) : unavailable("it responds too slowly; retry"),
+    let threadMs = 0;
+    const charge = (ms: number): void => void (threadMs += ms);
+    const result = await declare(declaration, async (request) =>
+      clock.monotonic() < untilMs ? this.ask(request, caller, charge) : unavailable("it responds too slowly; retry"),
     );
+    return { ...result, threadMs };
   }
 
   async respond(message: Uint8Array): Promise<Uint8Array> {

@@ -56,6 +56,8 @@ export interface DeclarationResult {
   /** The subject's level in effect. Omitted if unknown. */
   readonly level?: CompatibilityLevel;
   readonly problem: DeclarationProblem | null;
+  /** The CPU time that the declaration took in the registry's thread. */
+  readonly threadMs?: number;
 }
 
 /** An ACL for `SchemaDeclaration.acls`, whose principal and host have no effect. */

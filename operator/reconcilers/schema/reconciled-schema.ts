@@ -22,6 +22,8 @@ import { aclsOfSchema } from "./schema-grants.ts";
 const WAITING_MS = 3000;
 const STALLED_MS = 30_000;
 const RESYNC_MS = 300_000;
+/** A Schema has no quota, so its polls may take at most 2 % of the registry's only thread. */
+const DELAY_PER_THREAD_MS = 50;
 
 export interface SchemaLinks {
   readonly caches: Caches;
@@ -129,7 +131,8 @@ export class ReconciledSchema {
     if (this.#last?.hash !== hash || clock.monotonic() >= this.#last.untilMs) {
       const result = await this.#declare(control, declaration);
       if (result === null) return null;
-      this.#last = { hash, result, untilMs: clock.monotonic() + validMsOf(result) };
+      const delayMs = Math.max(validMsOf(result), DELAY_PER_THREAD_MS * (result.threadMs ?? 0));
+      this.#last = { hash, result, untilMs: clock.monotonic() + delayMs };
     }
     return outcomeOf(schema, this.#last.result);
   }

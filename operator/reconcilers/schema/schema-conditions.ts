@@ -7,7 +7,7 @@ import type { Status } from "../status-writer.ts";
 import { summaryOf } from "../summary.ts";
 
 /** The condition Ready, with what the registry has reported. */
-export interface SchemaOutcome extends Omit<DeclarationResult, "problem"> {
+export interface SchemaOutcome extends Pick<DeclarationResult, "versions" | "level"> {
   readonly ready: ConditionState;
 }
 

@@ -84,6 +84,18 @@ test("an incompatibility stalls the Schema and keeps its ids, and a missing refe
   expect(reasonOf(world)).toBe("Applied");
 });
 
+test("a Schema that takes much of the registry's thread is retried later, unless it changes", async () => {
+  const world = await withCluster();
+  const { declarations } = world.control;
+  world.control.registry = async () => ({ problem: { kind: "invalid", message: "Too complex." }, threadMs: 2000 });
+  await apply(world);
+  await world.pass(90_000);
+  expect(declarations.length).toBe(1);
+  await world.pass(20_000);
+  await apply(world, { compatibility: "FULL" });
+  expect(declarations.length).toBe(3);
+});
+
 test("a reconciled Schema stays so while the registry is unavailable, and a changed one does not", async () => {
   const world = await withCluster();
   await apply(world);
