@@ -96,6 +96,19 @@ describe.each([
     expect(await versionsOf(subject, "amy")).toBe(FORBIDDEN);
   });
 
+  test("is opened by an ACL that names the tenant's own topic despite limits, while that topic exists", async () => {
+    addUser(
+      "ann",
+      "a",
+      acl("ann", "a.orders", { condition: { namespace: "a", prefix: "a.", isLimitedOwnTopic: true } }),
+    );
+    expect(await versionsOf(subject, "ann")).toBe(FORBIDDEN);
+    setTopic(OF_A);
+    expect([await versionsOf(subject, "ann"), await versionsOf(subject, "amy")]).toEqual([[1], FORBIDDEN]);
+    setTopic({});
+    expect(await versionsOf(subject, "ann")).toBe(FORBIDDEN);
+  });
+
   test("stays closed after a soft deletion, and frees its name by a permanent one", async () => {
     await scene.ask({ operation: "deleteSubject", subject });
     expect(await scene.register(subject, B, as("ann"))).toBe(-FORBIDDEN);

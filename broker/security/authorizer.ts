@@ -98,6 +98,15 @@ export class Rights {
     return known.some((acl) => !isInUserRow(acl) && this.#applies(acl, operation, name));
   }
 
+  /** Whether the operation is allowed on every subject of the topic, whoever created the subject. */
+  allowsAllSubjects(operation: Operation, topic: string): boolean {
+    if (this.allowsUnconditionally(operation, "TOPIC", topic)) return true;
+    const known = this.#cached(operation, "TOPIC", topic);
+    // An ACL with a prefix still applies after its topic is deleted.
+    if (typeof known === "boolean" || this.#topicByName(topic) === undefined) return false;
+    return known.some((acl) => acl.condition?.isLimitedOwnTopic === true && this.#applies(acl, operation, topic));
+  }
+
   /** The same as `allows` with its reason, and without the cache. */
   verdict(operation: Operation, type: ResourceType, name: string): Verdict {
     if (this.isSuperUser) return { isAllowed: true, rule: null };

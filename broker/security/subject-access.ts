@@ -129,7 +129,7 @@ class SubjectAccess implements RegistryAccess {
   /** Defined if only a conditional ACL allows the operation on the subject's topic: the namespace of that ACL. */
   #conditionalNamespace(operation: SubjectOperation, subject: string): string | undefined {
     const [rights, topic] = [this.#grants.rights(), topicOfSubject(subject)];
-    if (rights.allowsUnconditionally(topicOperations[operation], "TOPIC", topic)) return undefined;
+    if (rights.allowsAllSubjects(topicOperations[operation], topic)) return undefined;
     return rights.verdict(topicOperations[operation], "TOPIC", topic).rule?.condition?.namespace;
   }
 }

@@ -86,6 +86,8 @@ export interface AclCondition {
   readonly prefix?: string;
   /** A Topic of the namespace manages the one topic that the ACL names. */
   readonly isOwnTopic?: boolean;
+  /** In place of `isOwnTopic` if 0.7.0 must not grant the ACL, because it does not enforce the namespace's limits. */
+  readonly isLimitedOwnTopic?: boolean;
 }
 
 /** Unique for each rule. Names and principals may hold anything, so the text is JSON. */

@@ -256,7 +256,9 @@ export const aclRow = object({
   origin: optional(text),
   leftBy: optional(text),
   isMirrored: optional(flag),
-  condition: optional(object({ namespace: text, prefix: optional(text), isOwnTopic: optional(flag) })),
+  condition: optional(
+    object({ namespace: text, prefix: optional(text), isOwnTopic: optional(flag), isLimitedOwnTopic: optional(flag) }),
+  ),
 });
 const securityRows = object({
   decoyKey: text,

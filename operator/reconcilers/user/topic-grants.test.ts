@@ -64,6 +64,16 @@ describe("a tenant's User", () => {
     expect(aclsOf(world, "team")).toHaveLength(200);
   });
 
+  test("has an ACL on its own topic in its row if 0.7.0 would not enforce the limits", async () => {
+    const world = await started({ limits: [{ maxPartitions: 50 }] });
+    await putTopic(world, "team.a");
+    await request(world, "team", { topics: ["team.a"], allow: ["All"] });
+    expect(aclsOf(world, "team")).toEqual(["Allow ALL on topic team.a, conditional"]);
+    expect(world.control.security().users.get("team.app")?.conditionalAcls).toMatchObject([
+      { condition: { prefix: "team.", isLimitedOwnTopic: true } },
+    ]);
+  });
+
   test("is told that a foreign topic under its prefix is not allowed", async () => {
     const world = await started();
     world.control.set({ topics: [topicWith({ name: "team.a" })], partitions: [partitionWith()] });

@@ -41,7 +41,8 @@ export function conditionsOf(tenant: TenantTopics): (acl: AclRow) => AclConditio
     if (!tenant.areLimitsEnforced || (topic !== undefined && !isOpenTo(topic, { namespace, operation }))) return null;
     ownedPrefixes ??= ownedPrefixesOf(tenant);
     const prefix = ownedPrefixes.find((one) => resourceName.startsWith(one));
+    if (isOwn) return { namespace, ...(prefix !== undefined && { prefix }), isLimitedOwnTopic: true };
     if (prefix !== undefined) return { namespace, prefix };
-    return isOwn || (topic !== undefined && isShared(topic, { namespace, operation })) ? { namespace } : null;
+    return topic !== undefined && isShared(topic, { namespace, operation }) ? { namespace } : null;
   };
 }

@@ -50,7 +50,14 @@ test.each([
         { owner: { skipsDeletionDelay: true }, shares: { read: ["r"], write: ["w"] }, budget: { verdict: "exceeded" } },
       ],
       security: {
-        users: [{ conditionalAcls: [{ condition: { namespace: "team", prefix: "team." } }] }],
+        users: [
+          {
+            conditionalAcls: [
+              { condition: { namespace: "team", prefix: "team." } },
+              { condition: { isLimitedOwnTopic: true } },
+            ],
+          },
+        ],
         acls: [{ condition: { namespace: "team", isOwnTopic: true } }],
       },
     },

@@ -23,6 +23,13 @@ const allowed = {
 const acls: AclRow[] = [
   { ...allowed, resourceName: "team.", patternType: "PREFIXED", condition: { namespace: "team", prefix: "team." } },
   { ...allowed, resourceName: "team.a", patternType: "LITERAL", condition: { namespace: "team", isOwnTopic: true } },
+  {
+    ...allowed,
+    resourceName: "team.a",
+    patternType: "LITERAL",
+    operation: "ALL",
+    condition: { namespace: "team", prefix: "team.", isLimitedOwnTopic: true },
+  },
 ];
 const ownership = {
   topicId: id,
