@@ -217,6 +217,12 @@ describe("a level", () => {
     expect([await problemOf([A], { level: "NONE" }), await level()]).toEqual(["weakerLevel", "FULL"]);
   });
 
+  test("of a stalled or deleted Schema yields to the registry's raised level", async () => {
+    await apply([A], { level: "NONE" });
+    await scene.ask({ operation: "setConfig", level: "FULL" });
+    expect([await level(), await scene.register(subject, '"int"')]).toEqual(["FULL", -409]);
+  });
+
   const acls = [declarationAcl("orders", "ALL")];
 
   test("of a tenant's Schema is taken over by an administrator's Schema with the same level", async () => {

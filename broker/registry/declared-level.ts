@@ -1,16 +1,9 @@
-import type { CompatibilityLevel, DeclaredLevelBody, RequestOf } from "#contract/registry.ts";
+import type { DeclaredLevelBody, RequestOf } from "#contract/registry.ts";
 import { type Change, put, remove } from "./entries.ts";
 import { authorize, type Execution, madeInOf, type Outcome, requireWritable } from "./execution.ts";
+import { includesLevel } from "./level-strength.ts";
 import { reject } from "./rejection.ts";
 import { contextOf, prefixOf, subjectOf } from "./subjects.ts";
-
-/** Whether `level` makes every check of `required`. BACKWARD and FORWARD do not include each other. */
-function includes(level: CompatibilityLevel, required: CompatibilityLevel): boolean {
-  if (required === "NONE") return true;
-  const [direction, requiredDirection] = [level, required].map((one) => one.replace("_TRANSITIVE", ""));
-  const isDeepEnough = level.endsWith("_TRANSITIVE") || !required.endsWith("_TRANSITIVE");
-  return isDeepEnough && (direction === requiredDirection || direction === "FULL");
-}
 
 /**
  * A namespace's Schema may change the level that it has set before, but never weakens a level that was set in any other
@@ -28,12 +21,12 @@ export function declareLevel(execution: Execution, request: RequestOf<"declareLe
   const isReplacing = isOwn || (earlier !== undefined && config?.level === request.level && access.mayAlterCluster);
   const replaced = isReplacing ? earlier?.replaced : state.ownLevel(scope);
   const context = prefixOf(contextOf(scope));
-  const required = replaced ?? state.ownLevel(context) ?? state.ownLevel("");
-  const isAllowed = request.level === undefined || required === undefined || includes(request.level, required);
+  const required = replaced ?? state.inheritedLevel(scope);
+  const isAllowed = request.level === undefined || required === undefined || includesLevel(request.level, required);
   const declared = isAllowed && request.level !== replaced ? request.level : undefined;
   const level = declared ?? replaced ?? state.level(context);
   const body: DeclaredLevelBody = { level, isAllowed, mayLackSchemas: state.mayLackSchemas };
-  const isStored = isReplacing ? isOwn && config?.level === declared : declared === undefined;
+  const isStored = declared === undefined ? !isReplacing : isOwn && state.ownLevel(scope) === declared;
   if (isStored) return { body };
   if (declared !== undefined) {
     const mayStore = access.sees(scope, "AlterConfigs") && !state.mode(scope).startsWith("READONLY");

@@ -12,6 +12,7 @@ import {
   type Schema,
   type Version,
 } from "./entries.ts";
+import { includesLevel } from "./level-strength.ts";
 import { contextOf, DEFAULT_CONTEXT, nameOf, prefixOf, referencedSubject } from "./subjects.ts";
 
 const DEFAULT_LEVEL: CompatibilityLevel = "BACKWARD";
@@ -207,7 +208,16 @@ export class RegistryState {
 
   ownLevel(scope: string): CompatibilityLevel | undefined {
     const config = this.ownConfig(scope);
-    return config?.inheritsLevel === true ? undefined : config?.level;
+    if (config === undefined || config.inheritsLevel === true) return undefined;
+    // A stalled or deleted Schema does not remove its level after an administrator has raised the inherited one.
+    const isInPlaceOfInherited = config.declared !== undefined && config.declared.replaced === undefined;
+    const required = isInPlaceOfInherited ? this.inheritedLevel(scope) : undefined;
+    return required === undefined || includesLevel(config.level, required) ? config.level : undefined;
+  }
+
+  /** The level that is set on the subject's context, or else on the registry. */
+  inheritedLevel(subject: string): CompatibilityLevel | undefined {
+    return this.ownLevel(prefixOf(contextOf(subject))) ?? this.ownLevel("");
   }
 
   /** The setting that the scope has or inherits. */
