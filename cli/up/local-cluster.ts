@@ -234,10 +234,10 @@ export class LocalCluster {
   }
 
   async #applySchemas(): Promise<readonly Applied[]> {
-    const { schemas = [] } = this.#options.resources ?? {};
-    if (schemas.length === 0) return [];
+    const { resources } = this.#options;
+    if (resources === null || resources.schemas.length === 0) return [];
     const { applySchemas } = await import("./local-schemas.ts");
-    return applySchemas(schemas, this.#processes.brokers[0]!.url, this.#links);
+    return applySchemas(resources, this.#processes.brokers[0]!.url, this.#links);
   }
 
   #renewAccess(): Promise<readonly Applied[]> {

@@ -8,6 +8,7 @@ import {
   type DeclarationResult,
   declarationResultOf,
 } from "#contract/schema-declaration.ts";
+import type { Resources } from "../../operator/resources/read.ts";
 import { declarationOf, type SchemaObject, subjectOf } from "../../operator/resources/schema-resource.ts";
 import { requestJson } from "../local/json-request.ts";
 import type { Applied } from "./local-topics.ts";
@@ -15,6 +16,9 @@ import type { ClusterLinks } from "./registration.ts";
 
 const RETRY_MS = 250;
 const UNAVAILABLE_MS_MAX = 30_000;
+const MIRRORING =
+  "skipped: a new version could take the id of a mirrored schema; " +
+  "promote all mirrored topics, then remove spec.mirror and restart";
 
 async function declare(schema: SchemaObject, brokerUrl: string, links: ClusterLinks): Promise<DeclarationResult> {
   const { clock } = links;
@@ -29,15 +33,18 @@ async function declare(schema: SchemaObject, brokerUrl: string, links: ClusterLi
 
 /**
  * Applies the Schemas of the files as an administrator, in any order that their references allow. A Schema that waits
- * for a restore or an import is skipped until the next start.
+ * for a mirror, a restore or an import is skipped until the next start.
  * @param brokerUrl  any broker's internal port.
  * @throws TidemarkError REFUSED naming the subject.
  */
 export async function applySchemas(
-  schemas: readonly SchemaObject[],
+  { cluster, schemas }: Pick<Resources, "cluster" | "schemas">,
   brokerUrl: string,
   links: ClusterLinks,
 ): Promise<Applied[]> {
+  if (cluster?.spec.mirror?.schemaRegistry !== undefined) {
+    return schemas.map((schema) => ({ what: `subject ${subjectOf(schema)}`, did: MIRRORING }));
+  }
   const results = new Map<SchemaObject, DeclarationResult>();
   const registeredCount = (): number => results.values().reduce((sum, { versions = [] }) => sum + versions.length, 0);
   for (let before = -1, open = schemas; open.length > 0 && registeredCount() > before;) {
