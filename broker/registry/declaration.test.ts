@@ -146,6 +146,16 @@ describe("versions", () => {
     expect([await problemOf([A], { level: "BACKWARD" }), await problemOf([A, B])]).toEqual([undefined, "rejected"]);
   });
 
+  test("skip the number of a lost version that is still referenced", async () => {
+    await apply([A]);
+    const lost = scene.log.at(-1);
+    await scene.register("referrer", referrer("Order", subject));
+    scene = await RegistryScene.start({ log: scene.log.filter((batch) => batch !== lost) });
+    await scene.ask({ operation: "acceptLoss" });
+    await scene.clock.advance(5000);
+    expect(await apply([B, C])).toMatchObject({ versions: [{ version: 2 }, { version: 3 }], problem: null });
+  });
+
   test("are not registered while the registry may have lost some", async () => {
     await apply([A]);
     scene = await RegistryScene.start({ log: scene.log, history: { lossyEpoch: 1 } });

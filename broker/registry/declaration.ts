@@ -89,8 +89,9 @@ class Declaring {
       throw new Stop("rejected", `The registry may have lost versions, so none is registered. ${remedy}`);
     }
     while (versions.length < this.#schemas.length) {
-      versions.push(await this.#register(versions.length, last));
-      last++;
+      const registered = await this.#register(versions.length, last);
+      versions.push(registered);
+      last = registered.version;
     }
   }
 
@@ -128,20 +129,17 @@ class Declaring {
     }
   }
 
-  /** The request names its version number, so a late request cannot follow a version that was declared later. */
+  /** The request names the last version, so a late request cannot follow a version that was declared later. */
   async #register(index: number, last: number): Promise<RegisteredVersion> {
     const { subject } = this.#declaration;
     const schema = this.#schemas[index]!;
-    // With a version number, the registry would register the schema of an earlier version again.
-    const earlier = last === 0 ? null : await this.#ask({ operation: "lookUp", subject, schema });
-    if (earlier !== null && !earlier.ok && earlier.status >= 500) throw stopOf(earlier);
-    const response = earlier?.ok
-      ? earlier
-      : await this.#ask({ operation: "register", subject, schema: { ...schema, version: last + 1 } });
+    const response = await this.#ask({ operation: "register", subject, schema, afterVersion: last });
     if (response.ok) {
       const { version, id } = response.body as Found;
       if (version <= (this.known.versions?.at(-1)?.version ?? 0)) throw repeated(index, version);
-      if (version === last + 1) return { version, id };
+      // The registry skips the number of a lost version that is still referenced.
+      const next = (await this.#versionsOf(subject, { deleted: true })).find((one) => one > last);
+      if (version === next) return { version, id };
     } else if ((await this.#lastVersion()) === last) throw await this.#explain(response, index);
     throw new Stop("unavailable", `Subject ${subject} got another version at the same time.`);
   }

@@ -138,8 +138,11 @@ function existingVersion(state: RegistryState, submission: Submission, request: 
   return isAsRequested ? { version, schema: schemaOf(state, version), changes: [] } : null;
 }
 
+const lastVersion = (state: RegistryState, subject: string): number =>
+  state.versions(subject, { deleted: true }).at(-1)?.version ?? 0;
+
 function nextVersion(state: RegistryState, subject: string): number {
-  let last = state.versions(subject, { deleted: true }).at(-1)?.version ?? 0;
+  let last = lastVersion(state, subject);
   // A lost version may still be referenced. Another schema with its number would change what the referrer's id names.
   while (state.referrersOf({ subject, version: last + 1 }).length > 0) last++;
   return last < maxSchemaId ? last + 1 : reject("invalidVersion", `Subject ${subject} has used all version numbers.`);
@@ -157,6 +160,9 @@ async function added(execution: Execution, submission: Submission, request: Regi
   }
   if (content.ruleSet !== undefined) reject("invalidRuleSet", "Rules are not supported; remove ruleSet.");
   if (violation !== null) reject("invalidSchema", violation);
+  if (request.afterVersion !== undefined && request.afterVersion !== lastVersion(state, subject)) {
+    reject("notPermitted", `The versions of subject ${subject} have changed; retry.`);
+  }
   const number = nextVersion(state, subject);
   if ((request.schema.version ?? number) !== number) {
     reject("invalidSchema", `Version is not one more than previous version; specify ${number}, or omit the version.`);

@@ -96,7 +96,11 @@ interface WithSchema extends OfSubject {
 /** The fields of each operation. The routes that end in `/schema` take the field `schema` of the response. */
 export interface RegistryOperations {
   /** POST /subjects/{s}/versions */
-  register: WithSchema & Formatted;
+  register: WithSchema &
+    Formatted & {
+      /** No route sets it. A version is added only if this is the subject's last one, or 0 for a new subject. */
+      readonly afterVersion?: number;
+    };
   /** POST /subjects/{s} */
   lookUp: WithSchema & WithDeleted & Formatted;
   /** POST /compatibility/subjects/{s}/versions[/{v}] */
