@@ -159,7 +159,8 @@ describe("versions", () => {
   test("are not registered while the registry may have lost some", async () => {
     await apply([A]);
     scene = await RegistryScene.start({ log: scene.log, history: { lossyEpoch: 1 } });
-    expect([await problemOf([A]), await problemOf([A, B]), await stored()]).toEqual([undefined, "rejected", [1]]);
+    expect([await problemOf([A]), await problemOf([A, B]), await stored()]).toEqual([undefined, "loss", [1]]);
+    expect(await problemOf([B, A], { acls: [declarationAcl("orders", "WRITE")] })).toBe("loss");
   });
 });
 

@@ -30,6 +30,10 @@ class Stop extends Error {
 }
 
 function stopOf({ code, status, message }: RegistryFailure, place?: string): Stop {
+  if (code === RegistryErrorCode.possiblyLost) {
+    const remedy = "Import the lost schemas, or run tidemark schemas accept-loss.";
+    return new Stop("loss", `The registry may have lost versions, so none is registered. ${remedy}`);
+  }
   if (status >= 500) return new Stop("unavailable", message);
   const kinds: Readonly<Record<number, DeclarationProblem["kind"]>> = {
     [RegistryErrorCode.forbidden]: "denied",
@@ -84,10 +88,7 @@ class Declaring {
         "has set. Omit the field, choose a stricter level, or ask an administrator to change the level.";
       throw new Stop("weakerLevel", message);
     }
-    if (declared.mayLackSchemas && versions.length < this.#schemas.length) {
-      const remedy = "Import the lost schemas, or run tidemark schemas accept-loss.";
-      throw new Stop("rejected", `The registry may have lost versions, so none is registered. ${remedy}`);
-    }
+    if (versions.length < this.#schemas.length) await this.#stopAfterLoss();
     while (versions.length < this.#schemas.length) {
       const registered = await this.#register(versions.length, last);
       versions.push(registered);
@@ -117,6 +118,7 @@ class Declaring {
         throw new Stop("deleted", `${placeOf(index)} is version ${version}, which was deleted. ${remedy}`);
       }
       if (firstMissing !== undefined) {
+        await this.#stopAfterLoss();
         const { index: missing, failure } = firstMissing;
         if (failure.code !== RegistryErrorCode.schemaNotFound) throw await this.#explain(failure, missing);
         const message =
@@ -142,6 +144,12 @@ class Declaring {
       if (version === next) return { version, id };
     } else if ((await this.#lastVersion()) === last) throw await this.#explain(response, index);
     throw new Stop("unavailable", `Subject ${subject} got another version at the same time.`);
+  }
+
+  /** After a loss, a missing version may have existed. The registry reports the loss for any unknown id, such as 0. */
+  async #stopAfterLoss(): Promise<void> {
+    const response = await this.#ask({ operation: "getById", id: 0 });
+    if (!response.ok && response.status >= 500) throw stopOf(response);
   }
 
   /** The registry calls a schema invalid if a reference is missing. */

@@ -25,7 +25,7 @@ export function declareLevel(execution: Execution, request: RequestOf<"declareLe
   const isAllowed = request.level === undefined || required === undefined || includesLevel(request.level, required);
   const declared = isAllowed && request.level !== replaced ? request.level : undefined;
   const level = declared ?? replaced ?? state.level(context);
-  const body: DeclaredLevelBody = { level, isAllowed, mayLackSchemas: state.mayLackSchemas };
+  const body: DeclaredLevelBody = { level, isAllowed };
   const isStored = declared === undefined ? !isReplacing : isOwn && state.ownLevel(scope) === declared;
   if (isStored) return { body };
   if (declared !== undefined) {

@@ -44,3 +44,8 @@ test("Schemas are skipped if the Cluster mirrors schemas", async () => {
   expect([skipped?.did, requestCount]).toEqual([expect.stringMatching(/^skipped: .*remove spec.mirror/), 0]);
   expect(await apply({ mirror })).toEqual([{ what: "subject orders", did: "version 1, id 1" }]);
 });
+
+test("a possible loss skips a Schema, because its remedy needs the running cluster", async () => {
+  result = { problem: { kind: "loss", message: "Why." } };
+  expect(await apply({})).toEqual([{ what: "subject orders", did: "skipped until the next start: Why." }]);
+});

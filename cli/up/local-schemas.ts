@@ -33,7 +33,7 @@ async function declare(schema: SchemaObject, brokerUrl: string, links: ClusterLi
 
 /**
  * Applies the Schemas of the files as an administrator, in any order that their references allow. A Schema that waits
- * for a mirror, a restore or an import is skipped until the next start.
+ * for a mirror, a restore, an import or the recovery from a loss is skipped until the next start.
  * @param brokerUrl  any broker's internal port.
  * @throws TidemarkError REFUSED naming the subject.
  */
@@ -53,7 +53,7 @@ export async function applySchemas(
     open = open.filter((schema) => results.get(schema)?.problem?.kind === "reference");
   }
   const isSkipped = ({ problem }: DeclarationResult): boolean =>
-    problem?.kind === "restore" || problem?.kind === "import";
+    problem?.kind === "restore" || problem?.kind === "import" || problem?.kind === "loss";
   const failures = [...results].filter(([, result]) => result.problem !== null && !isSkipped(result));
   // A missing reference may only follow from another Schema's problem.
   const cause = failures.find(([, { problem }]) => problem?.kind !== "reference");

@@ -197,8 +197,6 @@ export interface DeclaredLevelBody {
   readonly level: CompatibilityLevel;
   /** False if the requested level would weaken `level`. */
   readonly isAllowed: boolean;
-  /** The registry may have lost records, so a version that it lacks may have existed. */
-  readonly mayLackSchemas: boolean;
 }
 
 /** The topic name whose ACLs apply to a subject: `T` for `T-key` and `T-value` in any context, else its own name. */

@@ -45,6 +45,7 @@ export interface DeclarationProblem {
     | "incompatible"
     | "outOfOrder"
     | "deleted"
+    | "loss"
     | "rejected";
   /** One or more sentences. */
   readonly message: string;

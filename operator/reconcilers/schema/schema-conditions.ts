@@ -23,6 +23,7 @@ const PROBLEMS: Readonly<Record<DeclarationProblem["kind"], readonly [ConditionS
   incompatible: ["False", "Incompatible"],
   outOfOrder: ["False", "VersionsOutOfOrder"],
   deleted: ["False", "VersionDeleted"],
+  loss: ["False", "ChangeRefused"],
   rejected: ["False", "ChangeRefused"],
 };
 
