@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, test } from "@jest/globals";
 import type { AclRow } from "#contract/acls.ts";
 import type { RegistryAccess, RegistryCaller, RegistryRequest } from "#contract/registry.ts";
 import type { TopicRow } from "#contract/rows.ts";
+import { ADMINISTRATOR_ACLS } from "#contract/schema-declaration.ts";
 import { SchemaCache } from "../http/api/registry/schema-cache.ts";
 import { subjectAccessOf } from "../security/subject-access.ts";
 import { TestBroker } from "../testing/test-broker.ts";
@@ -196,6 +197,19 @@ test("a subject that the operator creates for a tenant is the tenant's, whicheve
   await scene.register("a.foreign", A);
   expect(await scene.ask({ operation: "listSubjects" }, as("ann"))).toEqual(["a.own"]);
   expect(await scene.register("a.foreign", B, forTenant(ofPrefix("any")))).toBe(-FORBIDDEN);
+});
+
+test("a tenant's Schema is bound by the Deny ACLs for every user, and gets none of their Allow ACLs", async () => {
+  const schemaWith = (acls: readonly AclRow[]) =>
+    accessOf({ principal: "Namespace:a", host: "", tenant: { namespace: "a", acls } });
+  grant(acl("*", "a.frozen", { permission: "DENY", operation: "WRITE" }));
+  grant(acl("*", "public"));
+  const ids: number[] = [];
+  for (const subject of ["a.frozen-value", "public", "a.own"]) {
+    ids.push(await scene.register(subject, A, schemaWith([ofPrefix("any")])));
+  }
+  expect(ids).toEqual([-FORBIDDEN, -FORBIDDEN, 1]);
+  expect(await scene.register("a.frozen-value", A, schemaWith(ADMINISTRATOR_ACLS))).toBe(1);
 });
 
 test("a registration does not find a foreign version that was committed while it was parsed", async () => {

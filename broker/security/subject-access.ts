@@ -34,6 +34,8 @@ interface Grants {
   readonly principal: string;
   readonly isEnforced: boolean;
   rights(): Rights;
+  /** Whether a Deny ACL that `rights` lacks applies. */
+  isDenied?(operation: Operation, topic: string): boolean;
   namespace(): string | undefined;
   /** True if the request is served despite the denial. */
   deny(refused: Refused): boolean;
@@ -50,8 +52,18 @@ function grantsOf({ access, image }: Host, caller: RegistryCaller): Grants | nul
   if (tenant !== undefined) {
     const topicByName: TopicLookup = (name) => image.topicByName(name);
     const rights = new Rights(tenant.acls, { isSuperUser: false, budget: new VerdictBudget(), topicByName });
-    // The operator reports a denial in the status of its resource.
-    return { principal, isEnforced: true, rights: () => rights, namespace: () => tenant.namespace, deny: () => false };
+    // Only the stored ACLs for `User:*` match a namespace. Its Deny ACLs bind a tenant's Users, and so its Schemas.
+    const isAdministrator = rights.allows("ALTER", "CLUSTER", CLUSTER_NAME);
+    const everyUser = access?.isEnforced === true && !isAdministrator ? new Client(access, caller) : null;
+    return {
+      principal,
+      isEnforced: true,
+      rights: () => rights,
+      isDenied: (operation, topic) => everyUser?.rights.verdict(operation, "TOPIC", topic).rule?.permission === "DENY",
+      namespace: () => tenant.namespace,
+      // The operator reports a denial in the status of its resource.
+      deny: () => false,
+    };
   }
   if (access === null) return null;
   const client = new Client(access, caller);
@@ -122,7 +134,9 @@ class SubjectAccess implements RegistryAccess {
   }
 
   #allows(operation: SubjectOperation, subject: string): boolean {
-    const isTopicAllowed = this.#grants.rights().allows(topicOperations[operation], "TOPIC", topicOfSubject(subject));
+    const [topicOperation, topic] = [topicOperations[operation], topicOfSubject(subject)];
+    if (this.#grants.isDenied?.(topicOperation, topic) === true) return false;
+    const isTopicAllowed = this.#grants.rights().allows(topicOperation, "TOPIC", topic);
     return isTopicAllowed && !this.isForeign(operation, subject);
   }
 

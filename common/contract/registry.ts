@@ -283,8 +283,9 @@ export interface RegistryCaller {
   readonly groups?: readonly string[] | undefined;
   readonly host: string;
   /**
-   * Set only by the operator, when it acts for a namespace. The leader enforces exactly these ACLs, whatever their
-   * principals and hosts, and also in a cluster without authorization. A leader of 0.7.0 ignores the field.
+   * Set only by the operator, when it acts for a namespace. The leader enforces these ACLs, whatever their
+   * principals and hosts, and also in a cluster without authorization. Unless they are an administrator's, it adds the
+   * stored Deny ACLs for `User:*`. A leader of 0.7.0 ignores the field.
    */
   readonly tenant?: { readonly namespace: string; readonly acls: readonly AclRow[] };
 }

@@ -29,7 +29,8 @@ const PROBLEMS: Readonly<Record<DeclarationProblem["kind"], readonly [ConditionS
 
 const ACCESS_ADVICE =
   "A Schema has the ACLs that a User of its namespace may request: on the namespace's own topics and prefixes, on " +
-  "topics that are shared with it, and by the Cluster's spec.allowedNamespaces.access.";
+  "topics that are shared with it, and by the Cluster's spec.allowedNamespaces.access. Deny ACLs for User:* " +
+  "also apply.";
 
 export function outcomeOf(schema: SchemaResource, { problem, ...known }: DeclarationResult): SchemaOutcome {
   if (problem === null) {
