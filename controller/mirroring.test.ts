@@ -137,8 +137,8 @@ describe("starting", () => {
 
   test.each([
     [[], kafkaErrors.TOPIC_AUTHORIZATION_FAILED],
-    [[{ namespace: "other", topics: ["*"] }], kafkaErrors.TOPIC_AUTHORIZATION_FAILED],
-    [[{ namespace: "shop", topics: ["ord*"] }], 0],
+    [[{ namespaces: ["other"], topics: ["*"] }], kafkaErrors.TOPIC_AUTHORIZATION_FAILED],
+    [[{ namespaces: ["shop"], topics: ["ord*"] }], 0],
   ])("a tenant's topic needs an adoption grant, also after its Topic is gone: %j", async (adoption, errorCode) => {
     const cluster = await started({ namespace: "kafka", adoption, creation: [], limits: [{ topicPrefixes: ["*"] }] });
     const topic = { name: "orders", partitionCount: 1, replicationFactor: 1, assignments: null, config: {} };
