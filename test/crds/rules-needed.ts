@@ -1,6 +1,6 @@
 import { until } from "#testing/until.ts";
 import type { ApiServer } from "../harness/kubernetes/api-server.ts";
-import { cluster, type Kind, topic, type Value } from "../harness/kubernetes/case.ts";
+import { cluster, type Kind, schema as schemaSpec, topic, type Value } from "../harness/kubernetes/case.ts";
 import { pathOf, replaceSchema, schemaOf } from "../harness/kubernetes/installed.ts";
 import { objectOf } from "./judge.ts";
 
@@ -91,7 +91,7 @@ export function ruleRemovals(server: ApiServer, kind: Kind, notices: readonly No
 
 /** Whether a schema with this field is in force: a new one counts a little after it is written. */
 async function knows(server: ApiServer, kind: Kind, mark: string): Promise<boolean> {
-  const spec = kind === "Cluster" ? cluster() : topic();
+  const spec = kind === "Cluster" ? cluster() : kind === "Schema" ? schemaSpec() : topic();
   const target = `${pathOf(kind)}?dryRun=All&fieldValidation=Strict`;
   const { status } = await server.call({
     method: "POST",
