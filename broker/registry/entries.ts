@@ -91,7 +91,7 @@ export interface LogGaps {
 
 /** Every version and setting of a subject repeats the field, so it lasts exactly as long as the subject. */
 interface OfSubject {
-  /** The namespace that created the subject, whoever wrote this entry. Release 0.7.0 omits it from new entries. */
+  /** The namespace that created the subject, not this entry. Release 0.7.0 omits it from new entries. */
   readonly madeIn?: string | undefined;
 }
 

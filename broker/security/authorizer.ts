@@ -98,7 +98,7 @@ export class Rights {
     return known.some((acl) => !isInUserRow(acl) && this.#applies(acl, operation, name));
   }
 
-  /** Whether the operation is allowed on every subject of the topic, whoever created the subject. */
+  /** Whether the operation is allowed on every subject of the topic, including foreign ones. */
   allowsAllSubjects(operation: Operation, topic: string): boolean {
     if (this.allowsUnconditionally(operation, "TOPIC", topic)) return true;
     const known = this.#cached(operation, "TOPIC", topic);
