@@ -30,6 +30,7 @@ const HOMONYMS: Readonly<Record<string, string>> = {
   "broker/storage/directory/data-folder.ts": "torn",
   "broker/storage/directory/decide/judgement.ts": "torn",
   "broker/storage/repair/prefix-rewrite.ts": "removed",
+  "cli/doctor/bundle/bundle.ts": "incomplete",
   "common/contract/internal-topics.ts": "lost",
   "common/contract/security.ts": "removed",
   "console/api/cluster-update.ts": "removed",

@@ -65,6 +65,9 @@ const ANNOTATIONS: ReadonlySet<string> = new Set([
   naming.STORAGE_CLASS_ANNOTATION,
 ]);
 
+/** Tidemark's containers. The log of a sidecar, and the Events about it, may contain anything. */
+export const CONTAINERS: readonly string[] = ["broker", "console", "mirror", "operator"];
+
 const LABEL = /^(?:(?:app\.|topology\.|node\.)?kubernetes\.io\/|tidemark\.dev\/|helm\.sh\/chart$|controller-revision)/;
 
 export const isAllowedAnnotation = (key: string): boolean => ANNOTATIONS.has(key);

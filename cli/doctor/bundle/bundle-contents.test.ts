@@ -72,6 +72,35 @@ test("a source that fails, hangs or is too large is listed, and the other files 
   ]);
 });
 
+test("requests that hang do not keep later files from being read", async () => {
+  const clock = new FakeClock();
+  const contents = new BundleContents(clock);
+  const hang = (file: string, mayHang: boolean) => contents.log(file, () => new Promise(() => {}), { mayHang });
+  // The first 24 hang unexpectedly.
+  const hanging = Array.from({ length: 100 }, (_, id) => hang(`log-${id}`, id >= 24));
+  const collected = Promise.all([...hanging, contents.json("later", async () => ({}))]);
+  for (let second = 0; second < 60; second++) await clock.advance(1000);
+  await collected;
+  const { files, missing } = contents.finish();
+  expect([[...files.keys()], missing.length]).toEqual([["later"], 100]);
+});
+
+test("a large file that was read first does not displace smaller ones", async () => {
+  const contents = new BundleContents(new FakeClock(), { timeMs: 1000, sizeBytes: 100 });
+  await contents.json("large", async () => ({ name: "a".repeat(80) }));
+  for (const file of ["a", "b"]) await contents.metrics(file, async () => "metric 1\n");
+  const { files, missing } = contents.finish();
+  expect([[...files.keys()], missing.map(({ file }) => file)]).toEqual([["a", "b"], ["large"]]);
+});
+
+test("a deeply nested value is omitted, and the rest of its log is kept", async () => {
+  const nested = `${"[".repeat(50_000)}"MARKER"${"]".repeat(50_000)}`;
+  const fields = `"name":${nested},"value":${nested},"config":{"retention.ms":${nested}}`;
+  const log = await filteredLog(`{"level":"info","timestamp":"t","message":"kept",${fields}}`);
+  expect(log).toContain("kept");
+  expect(log).not.toContain("MARKER");
+});
+
 test("a profile that hangs leaves time for the other files", async () => {
   const clock = new FakeClock();
   const contents = new BundleContents(clock);

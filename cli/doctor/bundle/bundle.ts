@@ -12,7 +12,7 @@ import { diagnose } from "../diagnose.ts";
 import { type Target, withTarget } from "../target.ts";
 import { expectCreatable, writeArchive } from "./archive.ts";
 import { cpuProfile, type ProfileRequest, timeline } from "./broker-sources.ts";
-import { BundleContents, LIMITS, type Missing } from "./bundle-contents.ts";
+import { BundleContents, type Gap, LIMITS } from "./bundle-contents.ts";
 import { collectLocal, expectDataDirectory } from "./local-sources.ts";
 
 export interface BundleOptions extends ClientOptions {
@@ -36,19 +36,21 @@ export async function bundle(file: string, options: BundleOptions): Promise<void
   const profile = broker === undefined ? null : { broker, durationMs };
   const contents = new BundleContents(nodeClock, { ...LIMITS, timeMs: LIMITS.timeMs + (profile?.durationMs ?? 0) });
   await withTarget(options, (target) => collect(contents, { target, options, profile }));
-  const { files, missing } = contents.finish();
+  const { files, missing, incomplete } = contents.finish();
   const summary = {
     notice: NOTICE,
     createdAt: new Date(nodeClock.now()).toISOString(),
     versions: { tidemark: VERSION, node: process.version, platform: `${process.platform}/${process.arch}` },
     files: [...files.keys()],
     missing,
+    incomplete,
   };
   const sizeBytes = await writeArchive(file, new Map([["summary.json", `${jsonText(summary)}\n`], ...files]));
+  const gapLines = [...linesOf("not collected", missing), ...linesOf("incomplete", incomplete)];
   const report =
     options.output === "json"
       ? jsonText({ file, sizeBytes, ...summary })
-      : [`wrote ${file}: ${counted(files.size + 1, "file")}, ${bytesText(sizeBytes)}`, ...missingLines(missing), NOTICE]
+      : [`wrote ${file}: ${counted(files.size + 1, "file")}, ${bytesText(sizeBytes)}`, ...gapLines, NOTICE]
           .map(printable)
           .join("\n");
   const failure = profile === null ? undefined : missing.find((one) => one.file === profileFileOf(profile));
@@ -91,7 +93,7 @@ async function sourcesOf(
   return { collect: () => collectLocal(contents, data), token: async () => tokenIn(path.join(data, TOKEN_FILE)) };
 }
 
-const missingLines = (missing: readonly Missing[]): string[] =>
-  [...Map.groupBy(missing, ({ reason }) => reason)].map(
-    ([reason, group]) => `not collected: ${group.map(({ file }) => file).join(", ")}: ${reason}`,
+const linesOf = (label: string, gaps: readonly Gap[]): string[] =>
+  [...Map.groupBy(gaps, ({ reason }) => reason)].map(
+    ([reason, group]) => `${label}: ${group.map(({ file }) => file).join(", ")}: ${reason}`,
   );

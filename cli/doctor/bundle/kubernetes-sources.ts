@@ -1,12 +1,15 @@
-import type { CoreV1Event, KubeConfig, V1Pod } from "@kubernetes/client-node";
-import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import { ApiClient } from "../../../operator/adapters/kubernetes/api-client.ts";
-import { collectionPath, objectPath } from "../../../operator/adapters/kubernetes/paths.ts";
+import type { KubeConfig, V1Pod } from "@kubernetes/client-node";
+import { isTidemarkError } from "#base/errors.ts";
+import { objectPath } from "../../../operator/adapters/kubernetes/paths.ts";
 import { dataOf, fieldsOf, type Kind, type KubernetesObject, kinds } from "../../../operator/ports/kubernetes.ts";
 import { BROKER_HTTP_PORT } from "../../../operator/resources/listeners.ts";
 import { CLUSTER_LABEL, INSTANCE_LABEL, namesOf } from "../../../operator/specs/naming.ts";
 import type { ClusterApi, FoundCluster } from "../../client/kubernetes/kubernetes-access.ts";
-import { type BundleContents, REQUEST_TIMEOUT_MS, RESPONSE_BYTES_MAX } from "./bundle-contents.ts";
+import { CONTAINERS } from "./allowed-fields.ts";
+import { ApiReader } from "./api-reader.ts";
+import { type AttemptOptions, type BundleContents, LOG_SHORTENED } from "./bundle-contents.ts";
+import { collectEvents } from "./kubernetes-events.ts";
+import { ObjectList } from "./object-list.ts";
 import { podMetrics } from "./pod-metrics.ts";
 
 /* What a bundle reads from the API server. It includes no Secret, ConfigMap or MetadataShard. */
@@ -23,15 +26,20 @@ const NAME_LABEL = "app.kubernetes.io/name";
 const POD_NAMES = "tidemark,tidemark-console,tidemark-mirror";
 /** The namespace of the installation instructions. */
 const OPERATOR_NAMESPACE = "tidemark";
-/** Tidemark's containers. The log of a sidecar may contain anything. */
-const CONTAINERS: readonly string[] = ["broker", "console", "mirror", "operator"];
 const METRICS_PORTS: Readonly<Record<string, number>> = { broker: BROKER_HTTP_PORT, operator: 8080 };
 const LOG_LINES_MAX = 10_000;
-/** Tidemark's operator, and the components of Kubernetes. */
-const EVENT_SOURCE = /^(?:tidemark-operator|kubelet|default-scheduler|controllermanager|[a-z-]+-controller)$/;
+/** For a second request, if the log was too large or too slow. */
+const SHORT_LOG_LINES = 500;
+
+const fileOf = (kind: Kind): string => `resources/${kinds[kind].plural}.json`;
 
 const containerOf = (pod: KubernetesObject): string | undefined =>
   fieldsOf<V1Pod>(pod).spec?.containers.find(({ name }) => CONTAINERS.includes(name))?.name;
+
+/** A pod that is not ready may be on an unreachable node, where each request takes its whole timeout. */
+const optionsFor = (pod: KubernetesObject): AttemptOptions => ({
+  mayHang: !fieldsOf<V1Pod>(pod).status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True"),
+});
 
 /** Null if the Secret cannot be read. */
 export async function internalTokenOf({ place, ask }: ClusterApi): Promise<string | null> {
@@ -42,130 +50,134 @@ export async function internalTokenOf({ place, ask }: ClusterApi): Promise<strin
 
 export class KubernetesSources {
   readonly #contents: BundleContents;
-  readonly #cluster: ClusterApi;
+  readonly #place: ClusterApi["place"];
   readonly #config: KubeConfig;
-  readonly #client: ApiClient;
+  readonly #api: ApiReader;
 
   constructor(contents: BundleContents, cluster: ClusterApi) {
     this.#contents = contents;
-    this.#cluster = cluster;
+    this.#place = cluster.place;
     this.#config = cluster.kubeconfig.config;
-    this.#client = new ApiClient(this.#config);
+    this.#api = new ApiReader(this.#config);
   }
 
-  /** The other files do not depend on the Cluster resource, which may be unreadable. */
+  /** Each file waits only for what it needs. The Cluster resource may be unreadable. */
   async collect(found: Promise<Pick<FoundCluster, "resource">>): Promise<void> {
     const contents = this.#contents;
-    const { namespace, name } = this.#cluster.place;
-    const listed = (kind: Kind, list: () => Promise<KubernetesObject[]>): Promise<KubernetesObject[] | null> =>
-      contents.json(`resources/${kinds[kind].plural}.json`, list);
-    const podSelector = `${NAME_LABEL} in (${POD_NAMES}),${INSTANCE_LABEL}=${name}`;
-    const [pods, operators, ...others] = await Promise.all([
-      listed("Pod", () => this.#list("Pod", namespace, podSelector)),
-      contents.json("resources/operator-pods.json", () => this.#operatorPods()),
-      contents.json("resources/clusters.json", async () => [(await found).resource]),
-      ...OWNED_KINDS.map((kind) => listed(kind, () => this.#list(kind, namespace, `${CLUSTER_LABEL}=${name}`))),
-      ...(["Topic", "User"] as const).map((kind) => listed(kind, () => this.#members(kind))),
-    ]);
-    const allPods = [...(pods ?? []), ...(operators ?? [])];
-    if (pods === null) {
-      for (const file of ["logs/", "metrics/"]) contents.skip(file, "the Cluster's pods could not be listed");
-    }
+    const clusters = (await contents.json(fileOf("Cluster"), async () => [(await found).resource])) ?? [];
+    const ordinals = Array.from({ length: clusters[0]?.spec.replicas ?? 0 }, (_, ordinal) => ordinal);
+    const pods = this.#pods(ordinals.map(namesOf(this.#place.name).pod));
+    const operators = this.#operatorPods();
+    const others = [...OWNED_KINDS.map((kind) => this.#owned(kind)), this.#members("Topic"), this.#members("User")];
+    const objects = Promise.all([pods, ...others]).then((lists) => [...clusters, ...lists.flat()]);
     await Promise.all([
       contents.json("status.json", async () => (await found).resource.status ?? {}),
-      contents.json("kubernetes-version.json", () => this.#get<object>("/version")),
-      contents.json("events.json", () => this.#events([pods, ...others].flatMap((objects) => objects ?? []))),
-      allPods.length === 0 ? null : listed("Node", () => this.#nodes(allPods)),
-      // A pod on an unreachable node takes the whole timeout of each request, so all logs come before all metrics.
-      ...allPods.flatMap((pod) => this.#logs(pod)),
-      ...allPods.map((pod) => this.#metrics(pod)),
+      contents.json("kubernetes-version.json", () => this.#api.get<object>("/version")),
+      collectEvents(contents, this.#api, { place: this.#place, ordinals, objects }),
+      ...[pods, operators].map(async (list) => this.#logsAndMetrics(await list)),
+      Promise.all([pods, operators]).then((lists) => this.#nodes(lists.flat())),
     ]);
-    this.#client.close();
+    this.#api.close();
   }
 
-  async #get<T>(path: string, isText = false): Promise<T> {
-    const limits = { timeoutMs: REQUEST_TIMEOUT_MS, bytesMax: RESPONSE_BYTES_MAX };
-    const { status, body, message } = await this.#client.request({ method: "GET", path, isText, ...limits });
-    if (status === 200) return body as T;
-    throw new TidemarkError(status === 403 ? "REFUSED" : "PEER_UNREACHABLE", message);
+  #list(file: string, isWanted: (object: KubernetesObject) => boolean = () => true): ObjectList {
+    return new ObjectList(this.#contents, this.#api, { file, isWanted });
   }
 
-  async #list(kind: Kind, namespace: string | null, labelSelector = ""): Promise<KubernetesObject[]> {
-    const path = `${collectionPath(kind, namespace)}?${new URLSearchParams({ labelSelector }).toString()}`;
-    const { items } = await this.#get<{ items: KubernetesObject[] }>(path);
-    return items.map((item) => ({ ...item, kind }));
+  async #owned(kind: Kind): Promise<KubernetesObject[]> {
+    const { namespace, name } = this.#place;
+    const list = this.#list(fileOf(kind));
+    await list.read({ kind, namespace, selectors: { labelSelector: `${CLUSTER_LABEL}=${name}` } });
+    return list.addToBundle();
   }
 
-  /** Lists all namespaces or, if the user may not, those of the candidates that the user may read. */
-  async #listAnywhere(kind: Kind, candidates: readonly string[], labelSelector = ""): Promise<KubernetesObject[]> {
-    try {
-      return await this.#list(kind, null, labelSelector);
-    } catch (error) {
-      if (!isTidemarkError(error) || error.code !== "REFUSED") throw error;
-      const lists = await Promise.allSettled(
-        [...new Set(candidates)].map((one) => this.#list(kind, one, labelSelector)),
-      );
-      if (lists.every(({ status }) => status === "rejected")) throw error;
-      return lists.flatMap((list) => (list.status === "fulfilled" ? list.value : []));
+  /** If the list fails, the brokers' pods are read by name. */
+  async #pods(brokerPods: readonly string[]): Promise<KubernetesObject[]> {
+    const { namespace, name } = this.#place;
+    const list = this.#list(fileOf("Pod"));
+    const selectors = { labelSelector: `${NAME_LABEL} in (${POD_NAMES}),${INSTANCE_LABEL}=${name}` };
+    const isListed = await list.read({ kind: "Pod", namespace, selectors });
+    if (!isListed) await Promise.all(brokerPods.map((pod) => list.get({ kind: "Pod", namespace, name: pod })));
+    const pods = list.addToBundle();
+    const lacks = (files: readonly string[], reason: string): void => {
+      for (const file of files) this.#contents.lacks(file, reason);
+    };
+    if (pods.length === 0) {
+      lacks(["logs/", "metrics/"], isListed ? "the Cluster has no pods" : "the Cluster's pods could not be listed");
+      return pods;
     }
+    for (const pod of new Set(brokerPods).difference(new Set(pods.map(({ metadata }) => metadata.name)))) {
+      lacks([`logs/${pod}.log`, `metrics/${pod}.txt`], `the pod ${isListed ? "does not exist" : "could not be read"}`);
+    }
+    return pods;
   }
 
   async #operatorPods(): Promise<KubernetesObject[]> {
-    const candidates = [this.#cluster.place.namespace, OPERATOR_NAMESPACE];
-    const pods = await this.#listAnywhere("Pod", candidates, `${NAME_LABEL}=tidemark-operator`);
-    if (pods.length > 0) return pods;
-    throw new TidemarkError("REFUSED", "there is no operator pod in the namespaces that the user may read");
+    const file = "resources/operator-pods.json";
+    const list = this.#list(file);
+    const selectors = { labelSelector: `${NAME_LABEL}=tidemark-operator` };
+    await list.readAnywhere({ kind: "Pod", selectors }, [this.#place.namespace, OPERATOR_NAMESPACE]);
+    if (!list.isEmpty) return list.addToBundle();
+    this.#contents.lacks(file, "there is no operator pod");
+    return [];
   }
 
   /** The Topics or Users of the Cluster. */
   async #members(kind: Kind): Promise<KubernetesObject[]> {
-    const { namespace, name } = this.#cluster.place;
-    return (await this.#listAnywhere(kind, [namespace])).filter(({ metadata, spec }) => {
-      const { clusterRef } = spec as { clusterRef: { name: string; namespace?: string } };
-      return clusterRef.name === name && (clusterRef.namespace ?? metadata.namespace) === namespace;
+    const { namespace, name } = this.#place;
+    const list = this.#list(fileOf(kind), ({ metadata, spec }) => {
+      const { clusterRef } = (spec ?? {}) as { clusterRef?: { name: string; namespace?: string } };
+      return clusterRef?.name === name && (clusterRef.namespace ?? metadata.namespace) === namespace;
     });
+    await list.readAnywhere({ kind }, [namespace]);
+    return list.addToBundle();
   }
 
-  async #nodes(pods: readonly KubernetesObject[]): Promise<KubernetesObject[]> {
+  async #nodes(pods: readonly KubernetesObject[]): Promise<void> {
+    const file = fileOf("Node");
     const names = new Set(pods.flatMap((pod) => fieldsOf<V1Pod>(pod).spec?.nodeName ?? []));
-    const paths = [...names].map((name) => objectPath({ kind: "Node", namespace: "", name }));
-    const nodes = await Promise.all(paths.map((path) => this.#get<KubernetesObject>(path)));
+    if (names.size === 0) return this.#contents.lacks(file, "no collected pod is assigned to a node");
+    const list = this.#list(file);
+    await Promise.all([...names].map((name) => list.get({ kind: "Node", namespace: "", name })));
     // The list of images is long, and describes other applications.
-    return nodes.map((node) => ({ ...node, status: { ...(node["status"] as object), images: undefined } }));
+    list.addToBundle((node) => [{ ...node, status: { ...(node["status"] as object), images: undefined } }]);
   }
 
-  /** The Events of the Cluster, of these objects, and of broker pods that no longer exist. */
-  async #events(objects: readonly KubernetesObject[]): Promise<object[]> {
-    const { namespace, name } = this.#cluster.place;
-    const keys = new Set([`Cluster/${name}`, ...objects.map(({ kind, metadata }) => `${kind}/${metadata.name}`)]);
-    return (await this.#list("Event", namespace)).flatMap((object) => {
-      const { involvedObject, source, reportingComponent, message, ...event } = fieldsOf<CoreV1Event>(object);
-      const key = `${involvedObject?.kind}/${involvedObject?.name}`;
-      if (!keys.has(key) && key.replace(/-\d+$/, "") !== `Pod/${namesOf(name).statefulSet}`) return [];
-      const component = source?.component || reportingComponent || "";
-      // The kubelet quotes the commands and the output of a sidecar's probes and hooks.
-      const container = /\{(.*)\}/.exec(involvedObject?.fieldPath ?? "")?.[1];
-      const isAllowed = EVENT_SOURCE.test(component) && (container === undefined || CONTAINERS.includes(container));
-      return { ...event, involvedObject, component, ...(isAllowed && { message }) };
-    });
+  async #logsAndMetrics(pods: readonly KubernetesObject[]): Promise<void> {
+    // The logs are requested first, because they matter more if time runs out.
+    await Promise.all([...pods.flatMap((pod) => this.#logs(pod)), ...pods.map((pod) => this.#metrics(pod))]);
   }
 
   #logs(pod: KubernetesObject): Promise<void>[] {
     const container = containerOf(pod);
     if (container === undefined) return [];
     const { namespace = "", name } = pod.metadata;
-    const query = `container=${container}&tailLines=${LOG_LINES_MAX}`;
-    const path = `${objectPath({ kind: "Pod", namespace, name })}/log?${query}`;
+    const path = `${objectPath({ kind: "Pod", namespace, name })}/log?container=${container}`;
     const state = fieldsOf<V1Pod>(pod).status?.containerStatuses?.find((one) => one.name === container);
-    const current = this.#contents.log(`logs/${name}.log`, () => this.#get(path, true));
+    const current = this.#log(pod, { file: `logs/${name}.log`, path });
     if (state?.lastState?.terminated === undefined) return [current];
-    return [current, this.#contents.log(`logs/${name}.previous.log`, () => this.#get(`${path}&previous=true`, true))];
+    return [current, this.#log(pod, { file: `logs/${name}.previous.log`, path: `${path}&previous=true` })];
+  }
+
+  #log(pod: KubernetesObject, { file, path }: { file: string; path: string }): Promise<void> {
+    const tail = async (lines: number): Promise<string> => {
+      const text = await this.#api.get<string>(`${path}&tailLines=${lines}`, { isText: true });
+      if (text.split("\n").length > lines) this.#contents.lacks(file, LOG_SHORTENED);
+      return text;
+    };
+    const read = (): Promise<string> =>
+      tail(LOG_LINES_MAX).catch((error: unknown) => {
+        if (!isTidemarkError(error) || !error.isRetriable) throw error;
+        return tail(SHORT_LOG_LINES);
+      });
+    return this.#contents.log(file, read, optionsFor(pod));
   }
 
   async #metrics(pod: KubernetesObject): Promise<void> {
     const port = METRICS_PORTS[containerOf(pod) ?? ""];
     if (port === undefined) return;
     const { namespace = "", name } = pod.metadata;
-    await this.#contents.metrics(`metrics/${name}.txt`, () => podMetrics(this.#config, { namespace, pod: name, port }));
+    const read = (): Promise<string> => podMetrics(this.#config, { namespace, pod: name, port });
+    await this.#contents.metrics(`metrics/${name}.txt`, read, optionsFor(pod));
   }
 }

@@ -5,11 +5,23 @@ import { TidemarkError } from "#base/errors.ts";
 import { isObject, parseJson } from "#base/shape.ts";
 import { controllerOf, runningCluster } from "../../client/running.ts";
 import { PASSWORD_FILE } from "../../local/client-file.ts";
-import { type BrokerEntry, CLUSTER_FILE, IDENTITY_FILE, TOKEN_FILE } from "../../local/cluster-file.ts";
+import {
+  type BrokerEntry,
+  CLUSTER_FILE,
+  type ClusterFile,
+  IDENTITY_FILE,
+  TOKEN_FILE,
+} from "../../local/cluster-file.ts";
 import { controllerStatus } from "../../local/controller-client.ts";
-import { entriesOf, readText } from "../../local/files.ts";
+import { entriesOf, readText, sizeOf } from "../../local/files.ts";
 import { brokerLiveness, controllerLiveness } from "../../local/process-liveness.ts";
-import { type BundleContents, LOG_BYTES_MAX, REQUEST_TIMEOUT_MS, RESPONSE_BYTES_MAX } from "./bundle-contents.ts";
+import {
+  type BundleContents,
+  LOG_BYTES_MAX,
+  LOG_SHORTENED,
+  REQUEST_TIMEOUT_MS,
+  RESPONSE_BYTES_MAX,
+} from "./bundle-contents.ts";
 
 /* What a bundle reads of the cluster of `tidemark up`. It never opens the files of a broker or of the controller. */
 
@@ -24,21 +36,41 @@ export function expectDataDirectory(data: string): void {
 }
 
 export async function collectLocal(contents: BundleContents, data: string): Promise<void> {
-  // Logs are included only if the secrets that they might quote are known, and are therefore masked.
-  const logs = await contents.attempt("logs/", async () => {
-    for (const file of [TOKEN_FILE, PASSWORD_FILE]) contents.redactor.omit(readText(path.join(data, file))?.trim());
-    return entriesOf(path.join(data, "logs")).filter((name) => LOG_FILE.test(name));
-  });
   const running = await contents.json(CLUSTER_FILE, async () => runningCluster(data));
-  if (running === null) contents.skip("metrics/", "the brokers' addresses are unknown");
+  if (running === null) contents.lacks("metrics/", "the brokers' addresses are unknown");
   await Promise.all([
     contents.json(IDENTITY_FILE, async () => identityIn(data)),
     contents.json("status.json", () => status(data)),
-    ...(logs ?? []).map((name) => contents.log(`logs/${name}`, async () => tailOf(path.join(data, "logs", name)))),
+    collectLogs(contents, data, running),
     ...(running?.brokers ?? []).map((one) =>
       contents.metrics(`metrics/broker-${one.id}.txt`, () => metrics(data, one)),
     ),
   ]);
+}
+
+async function collectLogs(contents: BundleContents, data: string, running: ClusterFile | null): Promise<void> {
+  const secrets = await Promise.all(
+    [TOKEN_FILE, PASSWORD_FILE].map((file) =>
+      contents.attempt("logs/", async () => contents.redactor.omit(readText(path.join(data, file))?.trim())),
+    ),
+  );
+  // Logs are included only if the secrets that they might quote are known, and are therefore masked.
+  if (secrets.includes(null)) return;
+  const found = await contents.attempt("logs/", async () => entriesOf(path.join(data, "logs")));
+  if (found === null) return;
+  const names = found.filter((name) => LOG_FILE.test(name));
+  if (names.length === 0) return contents.lacks("logs/", "there are no log files");
+  for (const name of ["controller.log", ...(running?.brokers ?? []).map(({ id }) => `broker-${id}.log`)]) {
+    if (!names.includes(name)) contents.lacks(`logs/${name}`, "the file does not exist");
+  }
+  const collectLog = (name: string): Promise<void> =>
+    contents.log(`logs/${name}`, async () => {
+      const file = path.join(data, "logs", name);
+      const text = tailOf(file);
+      if (sizeOf(file) > LOG_BYTES_MAX) contents.lacks(`logs/${name}`, LOG_SHORTENED);
+      return text;
+    });
+  await Promise.all(names.map(collectLog));
 }
 
 function identityIn(data: string): object {

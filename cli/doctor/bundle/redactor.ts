@@ -10,6 +10,8 @@ export const OMITTED = "(omitted)";
 const TIME_FIELD = /(?:Time|Timestamp|At)$/;
 const SYSTEM_PATH = /^\/(?:app|etc|tmp|usr|var)\/[\w./-]*$/;
 const SECRET_FIELD = /(?:password|secret|token)$/i;
+/** Deeper values are omitted, because one of them could otherwise overflow the stack and end the collection. */
+const DEPTH_MAX = 64;
 
 /** A supported key, with a value that cannot be anything but a number, a boolean or one of the key's choices. */
 function isAllowedConfig(key: string, value: unknown): boolean {
@@ -26,6 +28,8 @@ function entryRuleOf(field: string): ((key: string, value: unknown) => boolean) 
   return ["config", "copiedConfig", "keptConfig"].includes(field) ? isAllowedConfig : null;
 }
 
+const isContainer = (value: unknown): value is object => typeof value === "object" && value !== null;
+
 const mapValues = (object: object, change: (value: unknown, key: string) => unknown): Record<string, unknown> =>
   Object.fromEntries(Object.entries(object).map(([key, value]) => [key, change(value, key)]));
 
@@ -39,22 +43,25 @@ export class Redactor {
 
   /** Remembers every string in the value as a secret. */
   omit(value: unknown): typeof OMITTED {
-    if (typeof value === "string") {
-      this.#secrets.add(value);
-      // The value of `--flag=value`.
-      if (value.startsWith("-")) this.#secrets.add(value.slice(value.indexOf("=") + 1));
-    } else if (typeof value === "object" && value !== null) {
-      for (const part of Object.values(value)) this.omit(part);
+    const pending = [value];
+    for (const part of pending) {
+      if (typeof part === "string") {
+        this.#secrets.add(part);
+        // The value of `--flag=value`.
+        if (part.startsWith("-")) this.#secrets.add(part.slice(part.indexOf("=") + 1));
+      } else if (isContainer(part)) {
+        for (const nested of Object.values(part)) pending.push(nested);
+      }
     }
     return OMITTED;
   }
 
   /** A copy of the value with its numbers, booleans and allowed strings. */
-  allowed(value: unknown, field = ""): unknown {
+  allowed(value: unknown, field = "", depth = 0): unknown {
     if (value === null || value === undefined || typeof value === "boolean") return value;
-    if (OPAQUE_FIELDS.has(field)) return this.omit(value);
-    if (Array.isArray(value)) return value.map((item) => this.allowed(item, field));
-    if (isObject(value)) return this.#allowedObject(value, field);
+    if (OPAQUE_FIELDS.has(field) || depth > DEPTH_MAX) return this.omit(value);
+    if (Array.isArray(value)) return value.map((item) => this.allowed(item, field, depth + 1));
+    if (isObject(value)) return this.#allowedObject(value, field, depth);
     if (SECRET_FIELD.test(field)) return OMITTED;
     if (typeof value !== "string" || TEXT_FIELDS.has(field) || TIME_FIELD.test(field)) return value;
     if (!NAME_FIELDS.has(field)) return OMITTED;
@@ -74,11 +81,12 @@ export class Redactor {
     return <T>(value: T): T => masked(value) as T;
   }
 
-  #allowedObject(object: Record<string, unknown>, field: string): unknown {
+  #allowedObject(object: Record<string, unknown>, field: string, depth: number): unknown {
     const isAllowed = entryRuleOf(field);
     if (isAllowed !== null) {
       return mapValues(object, (value, key) => {
-        if (!isAllowed(key, value)) return /labels$/i.test(field) ? OMITTED : this.omit(value);
+        const isNested = isContainer(value) && Object.values(value).some(isContainer);
+        if (isNested || !isAllowed(key, value)) return /labels$/i.test(field) ? OMITTED : this.omit(value);
         this.#names.add(String(value));
         return value;
       });
@@ -88,7 +96,8 @@ export class Redactor {
     return mapValues(fields, (value, key) => {
       // A termination message is the output of any container.
       if (field === "terminated" && key === "message") return OMITTED;
-      return this.allowed(key === "spec" && schema !== undefined ? this.#declared(value, schema) : value, key);
+      const declared = key === "spec" && schema !== undefined ? this.#declared(value, schema) : value;
+      return this.allowed(declared, key, depth + 1);
     });
   }
 
