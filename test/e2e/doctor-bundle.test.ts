@@ -74,6 +74,7 @@ test("without an authorizer the token permits a profile, and ctrl-C leaves no fi
   const hasLogged = (message: string) => () => readFileSync(inData("logs/broker-0.log"), "utf8").includes(message);
   const interrupted = doctor("--bundle", inData("a.tgz"), "--cpu-profile", "0", "--cpu-profile-duration", "60s");
   await until(hasLogged("CPU profile started"));
+  await until(() => interrupted.output.includes("stalls the broker"));
   interrupted.process.kill("SIGINT");
   await interrupted.exit();
   expect(existsSync(inData("a.tgz"))).toBe(false);

@@ -17,6 +17,10 @@ export interface ProfileRequest {
   readonly durationMs: number;
 }
 
+const STALL_NOTICE =
+  "starting it stalls the broker and its clients for about 0.2 s, or for a second or more if the broker is short of " +
+  "CPU or has a large heap";
+
 /** Newest first. @throws TidemarkError */
 export async function timeline(client: AdminClient): Promise<object> {
   const page = await client.call((kafka) =>
@@ -42,7 +46,7 @@ export async function cpuProfile(
     const live = [...brokers.keys()].sort((a, b) => a - b).join(", ");
     throw new TidemarkError("PEER_UNREACHABLE", `broker ${broker} is down, fenced or unknown; live brokers: ${live}`);
   }
-  warn(`recording a CPU profile of broker ${broker} for ${durationMs / 1000} s`);
+  warn(`recording a CPU profile of broker ${broker} for ${durationMs / 1000} s; ${STALL_NOTICE}`);
   const recorded = client.call(async (kafka) => {
     const patient = kafka.withOptions({ requestTimeoutMs: durationMs + 2 * REQUEST_TIMEOUT_MS });
     try {

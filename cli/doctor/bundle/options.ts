@@ -10,9 +10,10 @@ function profileDurationOf(text: string): number {
 
 export const bundleOptions = (): Option[] => [
   new Option("--bundle <file>", "write a .tar.gz archive for a bug report, without records or secrets"),
-  new Option("--cpu-profile <broker>", "add a CPU profile of the broker with this id to the bundle").argParser(
-    integerIn(0, 2 ** 31 - 1),
-  ),
+  new Option(
+    "--cpu-profile <broker>",
+    "add a CPU profile of the broker with this id; briefly stalls the broker",
+  ).argParser(integerIn(0, 2 ** 31 - 1)),
   new Option("--cpu-profile-duration <duration>", "record the profile for 1s to 60s (default: 10s)").argParser(
     profileDurationOf,
   ),
