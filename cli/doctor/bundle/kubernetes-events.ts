@@ -11,15 +11,24 @@ const FILE = "events.json";
 const EVENTS_PER_KIND_MAX = 5000;
 /** Tidemark's operator, and the components of Kubernetes. */
 const TRUSTED_SOURCE = /^(?:tidemark-operator|kubelet|default-scheduler|controllermanager|[a-z-]+-controller)$/;
-/** CSI drivers and load balancer controllers choose their own names, and only their Events say why they fail. */
-const PROVISIONED_KINDS: readonly string[] = ["PersistentVolumeClaim", "Service"];
-/** Other schedulers and node autoscalers use these reasons to say why a pod is pending. */
-const SCHEDULING_REASONS: readonly string[] = ["FailedScheduling", "NotTriggerScaleUp", "FailedScaleUp"];
+/**
+ * CSI drivers, load balancer controllers, schedulers and autoscalers choose their own names, so their reasons identify
+ * them. Other tools, such as policy engines, may quote any field of the same objects.
+ */
+const CAUSE_REASONS: ReadonlyMap<string, RegExp> = new Map([
+  ["PersistentVolumeClaim", /Provision|Resiz|Volume/],
+  ["Service", /LoadBalancer|Allocat|^Failed(?:Build|Deploy)Model$/],
+  ["Pod", /^(?:FailedScheduling|NotTriggerScaleUp|FailedScaleUp)$/],
+]);
+/** A trusted source's Events about these kinds are needed most when the objects are deleted or unreadable. */
+const ESSENTIAL_KINDS: readonly string[] = ["Cluster", "Pod"];
 
 interface Subjects {
   readonly place: ObjectName;
   /** Of the brokers. Empty if the Cluster is unreadable. */
   readonly ordinals: readonly number[];
+  /** The names of the listeners. Empty if the Cluster is unreadable. */
+  readonly listeners: readonly string[];
   /** The Cluster and its resources, as far as they can be read. */
   readonly objects: Promise<readonly KubernetesObject[]>;
 }
@@ -27,12 +36,12 @@ interface Subjects {
 const keyOf = ({ kind, name }: V1ObjectReference): string => `${kind}/${name}`;
 
 /** Whether the name alone shows that the object is the Cluster's. The object may be deleted or unreadable. */
-function hasOwnName({ kind, name = "" }: V1ObjectReference, cluster: string): boolean {
-  const names = namesOf(cluster);
+function hasOwnName({ kind, name = "" }: V1ObjectReference, { place, listeners }: Subjects): boolean {
+  const names = namesOf(place.name);
   const ordinal = Number.parseInt(name.split(`${names.statefulSet}-`)[1] ?? "", 10);
   switch (kind) {
     case "Cluster":
-      return name === cluster;
+      return name === place.name;
     case "StatefulSet":
       return name === names.statefulSet;
     case "Pod":
@@ -40,7 +49,7 @@ function hasOwnName({ kind, name = "" }: V1ObjectReference, cluster: string): bo
     case "PersistentVolumeClaim":
       return name === names.claim(ordinal);
     case "Service":
-      return [names.listener(""), names.brokerListener("", ordinal)].some((prefix) => name.startsWith(prefix));
+      return listeners.some((one) => name === names.listener(one) || name === names.brokerListener(one, ordinal));
     default:
       return false;
   }
@@ -53,16 +62,17 @@ function isCandidate({ kind, name = "" }: V1ObjectReference, cluster: string): b
   return kind === "Topic" || kind === "User" || name.startsWith(cluster);
 }
 
-/** @param isMasked  whether the redactor knows the values of the object that a third party might quote. */
+/** @param isMasked  whether the redactor knows the values of the object that the message might quote. */
 function entryOf(object: KubernetesObject, isMasked: boolean): object {
   const { involvedObject, source, reportingComponent, message, ...event } = fieldsOf<CoreV1Event>(object);
   const component = source?.component || reportingComponent || "";
-  const isCause =
-    PROVISIONED_KINDS.includes(involvedObject?.kind ?? "") || SCHEDULING_REASONS.includes(event.reason ?? "");
+  const kind = involvedObject?.kind ?? "";
+  const isCause = CAUSE_REASONS.get(kind)?.test(event.reason ?? "") === true;
   // The kubelet quotes the commands and the output of a sidecar's probes and hooks.
   const container = /\{(.*)\}/.exec(involvedObject?.fieldPath ?? "")?.[1];
   const isAboutSidecar = container !== undefined && !CONTAINERS.includes(container);
-  const isAllowed = !isAboutSidecar && (TRUSTED_SOURCE.test(component) || (isCause && isMasked));
+  const isTrusted = TRUSTED_SOURCE.test(component);
+  const isAllowed = !isAboutSidecar && (isMasked ? isTrusted || isCause : isTrusted && ESSENTIAL_KINDS.includes(kind));
   return { ...event, involvedObject, component, ...(isAllowed && { message }) };
 }
 
@@ -73,7 +83,7 @@ export async function collectEvents(contents: BundleContents, api: ApiReader, su
   const counts = new Map<string, number>();
   const isWanted = (event: KubernetesObject): boolean => {
     const subject = subjectOf(event);
-    if (hasOwnName(subject, cluster)) return true;
+    if (hasOwnName(subject, subjects)) return true;
     if (!isCandidate(subject, cluster)) return false;
     const kind = subject.kind ?? "";
     const count = counts.get(kind) ?? 0;
@@ -95,6 +105,6 @@ export async function collectEvents(contents: BundleContents, api: ApiReader, su
     const subject = subjectOf(event);
     const isRead = read.has(keyOf(subject));
     // The operator copies an object's annotations and variables from the Cluster.
-    return isRead || hasOwnName(subject, cluster) ? [entryOf(event, isRead || read.has(`Cluster/${cluster}`))] : [];
+    return isRead || hasOwnName(subject, subjects) ? [entryOf(event, isRead || read.has(`Cluster/${cluster}`))] : [];
   });
 }

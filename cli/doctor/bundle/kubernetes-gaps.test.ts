@@ -14,7 +14,8 @@ type Route = Reply | ((query: URLSearchParams) => Reply | Promise<Reply>);
 
 const metadataOf = (name: string) => ({ name, namespace: "apps", uid: `uid-${name}` });
 const env = [{ name: "KEY", value: "MARKER-env" }];
-const resource = { kind: "Cluster", metadata: metadataOf("shop"), spec: { replicas: 2, env } };
+const listeners = [{ name: "outside" }];
+const resource = { kind: "Cluster", metadata: metadataOf("shop"), spec: { replicas: 2, env, listeners } };
 const podOf = (id: number) => ({
   metadata: metadataOf(`shop-broker-${id}`),
   spec: { nodeName: `node-${id}`, containers: [{ name: "broker", env: [{ name: "A", value: "MARKER-injected" }] }] },
@@ -79,18 +80,22 @@ const gapsOf = (gaps: Collected["missing"], file: string): string[] =>
 
 test("the Events of CSI drivers, load balancers and autoscalers say why they fail, without secrets", async () => {
   const annotations = { key: "MARKER-annotation" };
+  const provisioner = { component: "ebs.csi.aws.com_a_b", reason: "ProvisioningFailed" };
+  const resizer = { component: "external-resizer a", reason: "VolumeModifyFailed" };
+  const balancer = { component: "service", reason: "FailedBuildModel" };
   const bundle = await bundleOf({
     services: [{ metadata: { ...metadataOf("shop-http"), annotations } }],
     events: [
       // The PVCs are forbidden, so only their names identify them.
-      eventOf("PersistentVolumeClaim/data-shop-broker-0", "quota: MARKER-env", { component: "ebs.csi.aws.com_a_b" }),
-      eventOf("PersistentVolumeClaim/data-shop-broker-1", "busy: password=MARKER", { component: "external-resizer a" }),
-      eventOf("Service/shop-http", "invalid MARKER-annotation", { component: "service" }),
-      eventOf("Service/shop-broker-1-outside", "no subnet", { component: "service" }),
+      eventOf("PersistentVolumeClaim/data-shop-broker-0", "quota: MARKER-env", provisioner),
+      eventOf("PersistentVolumeClaim/data-shop-broker-1", "busy: password=MARKER", resizer),
+      eventOf("Service/shop-http", "invalid MARKER-annotation", balancer),
+      eventOf("Service/shop-broker-1-outside", "no subnet", balancer),
       eventOf("Pod/shop-broker-0", "no node fits", { component: "cluster-autoscaler", reason: "NotTriggerScaleUp" }),
       eventOf("Pod/shop-broker-1", "MARKER-policy", { component: "policy-engine" }),
       eventOf("PersistentVolumeClaim/data-other-shop-broker-0", "MARKER-other"),
       eventOf("Service/shop-web", "MARKER-other"),
+      eventOf("Service/shop-bootstrap-web", "MARKER-other", balancer),
     ],
   });
   expect(messagesOf(bundle)).toEqual([
@@ -103,9 +108,19 @@ test("the Events of CSI drivers, load balancers and autoscalers say why they fai
   ]);
 });
 
-test("a third party's message is omitted if the values that it might quote are unknown", async () => {
-  const events = [eventOf("PersistentVolumeClaim/data-shop-broker-0", "MARKER-env", { component: "csi" })];
-  expect(messagesOf(await bundleOf({ events }, null))).toEqual([undefined]);
+test("a policy engine's messages about PVCs and Services are omitted", async () => {
+  const events = ["PersistentVolumeClaim/data-shop-broker-0", "Service/shop-bootstrap-outside"].map((subject) =>
+    eventOf(subject, "MARKER-label", { component: "kyverno-scan", reason: "PolicyViolation" }),
+  );
+  expect(messagesOf(await bundleOf({ events }))).toEqual([undefined, undefined]);
+});
+
+test("a message is omitted if the values that it might quote are unknown", async () => {
+  const events = [
+    eventOf("PersistentVolumeClaim/data-shop-broker-0", "MARKER-env", { component: "csi", reason: "Provisioning" }),
+    eventOf("StatefulSet/shop-broker", "denied: MARKER-env", { component: "statefulset-controller" }),
+  ];
+  expect(messagesOf(await bundleOf({ events }, null))).toEqual([undefined, undefined]);
 });
 
 test("the Events and Topics of other applications count against no limit", async () => {

@@ -66,6 +66,7 @@ export class KubernetesSources {
     const contents = this.#contents;
     const clusters = (await contents.json(fileOf("Cluster"), async () => [(await found).resource])) ?? [];
     const ordinals = Array.from({ length: clusters[0]?.spec.replicas ?? 0 }, (_, ordinal) => ordinal);
+    const listeners = clusters[0]?.spec.listeners?.map(({ name }) => name) ?? [];
     const pods = this.#pods(ordinals.map(namesOf(this.#place.name).pod));
     const operators = this.#operatorPods();
     const others = [...OWNED_KINDS.map((kind) => this.#owned(kind)), this.#members("Topic"), this.#members("User")];
@@ -73,7 +74,7 @@ export class KubernetesSources {
     await Promise.all([
       contents.json("status.json", async () => (await found).resource.status ?? {}),
       contents.json("kubernetes-version.json", () => this.#api.get<object>("/version")),
-      collectEvents(contents, this.#api, { place: this.#place, ordinals, objects }),
+      collectEvents(contents, this.#api, { place: this.#place, ordinals, listeners, objects }),
       ...[pods, operators].map(async (list) => this.#logsAndMetrics(await list)),
       Promise.all([pods, operators]).then((lists) => this.#nodes(lists.flat())),
     ]);
