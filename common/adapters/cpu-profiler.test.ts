@@ -18,3 +18,8 @@ test("only the key of the internal token is accepted, and no key without a token
   expect(keys.map((key) => profiler.accepts(key))).toEqual([true, false, false, false]);
   expect(v8CpuProfiler(tokensOf(() => [])).accepts(profileKeyOf(""))).toBe(false);
 });
+
+test("the measured slowdown is a finite factor of at least 1", () => {
+  const slowdown = v8CpuProfiler(tokensOf(() => [])).measureSlowdown();
+  expect(Number.isFinite(slowdown) && slowdown >= 1).toBe(true);
+});

@@ -11,13 +11,17 @@ const { NONE, CLUSTER_AUTHORIZATION_FAILED: DENIED, INVALID_REQUEST, POLICY_VIOL
 
 function scene(mode?: "Enforce" | "Report") {
   const broker = new TestBroker(mode === undefined ? {} : { authorization: { superUsers: [], mode } });
-  const state = { isRecording: false, expectedStallMs: 0, stallMs: 0 };
+  const state = { isRecording: false, expectedStallMs: 0, stallMs: 0, slowdown: 1 };
   let stalledMs = 0;
   const monotonic = broker.clock.monotonic.bind(broker.clock);
   broker.clock.monotonic = () => monotonic() + stalledMs;
   const cpuProfiler: CpuProfiler = {
     accepts: (key) => key === "key",
     expectedStallMs: () => state.expectedStallMs,
+    measureSlowdown() {
+      stalledMs += 150;
+      return state.slowdown;
+    },
     start() {
       if (state.isRecording) return null;
       state.isRecording = true;
@@ -78,6 +82,20 @@ test("a profile is rejected if its start could get the broker fenced", async () 
   const { state, errorOf } = scene();
   state.expectedStallMs = 1001;
   expect(await errorOf()).toBe(POLICY_VIOLATION);
+});
+
+test("a broker that is short of CPU rejects a long start, and pauses before it measures again", async () => {
+  const { state, errorOf } = scene();
+  Object.assign(state, { expectedStallMs: 600, slowdown: 6 });
+  expect(await errorOf()).toBe(POLICY_VIOLATION);
+  state.slowdown = 3;
+  expect([await errorOf(), await errorOf()]).toEqual([POLICY_VIOLATION, NONE]);
+});
+
+test("a broker that is short of CPU accepts a short start", async () => {
+  const { state, errorOf } = scene();
+  Object.assign(state, { expectedStallMs: 150, slowdown: 8 });
+  expect(await errorOf()).toBe(NONE);
 });
 
 test("after a start that stalled the broker, the next profile must wait ten times as long", async () => {

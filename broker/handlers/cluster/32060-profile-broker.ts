@@ -16,8 +16,13 @@ import { clusterDenial, isAllowedOnCluster } from "../shared/cluster-authorizati
 
 /** A stall must stay far below the session timeout, or the controller would fence the broker. */
 const SESSION_TIMEOUT_SHARE_MAX = 0.25;
+/** The limit for a stall including its waits for a CPU. */
+const SLOWED_SHARE_MAX = 0.5;
+/** The worst slowdown measured on overloaded cores. */
+const PLAUSIBLE_SLOWDOWN = 8;
 /** Stalls in a third of the time make a broker suspect. Repeated profiles stall it for at most a tenth of the time. */
 const PAUSE_PER_STALL = 10;
+const BUSY = "Another CPU profile is running or has just ended; retry later.";
 
 type ProfileCall = Call<ProfileBrokerResponse>;
 
@@ -30,6 +35,16 @@ function denialOf({ profileKey }: ProfileBrokerRequest, call: ProfileCall, broke
   // The first check logs a denial. The second check also applies while denials are only reported.
   const isAllowed = clusterDenial(call, "ALTER") === null && isAllowedOnCluster(call, "ALTER");
   return isAllowed ? null : "A CPU profile requires the ALTER permission on the cluster.";
+}
+
+/** Null if the broker gets enough CPU. The measurement also stalls the broker, so a short start does without it. */
+function cpuShortageOf(broker: BrokerContext, expectedStallMs: number): string | null {
+  const limitMs = broker.config().brokerSessionTimeoutMs * SLOWED_SHARE_MAX;
+  if (expectedStallMs * PLAUSIBLE_SLOWDOWN <= limitMs) return null;
+  const slowedMs = Math.round(expectedStallMs * (broker.cpuProfiler?.measureSlowdown() ?? 1));
+  if (slowedMs <= limitMs) return null;
+  const risk = `The broker is short of CPU, so a CPU profile would block it for about ${slowedMs} ms`;
+  return `${risk}, over half of broker.session.timeout.ms.`;
 }
 
 function profile(request: ProfileBrokerRequest, call: ProfileCall, broker: BrokerContext): void {
@@ -51,12 +66,12 @@ function profile(request: ProfileBrokerRequest, call: ProfileCall, broker: Broke
     return reject(kafkaErrors.POLICY_VIOLATION, `${risk}, over a quarter of broker.session.timeout.ms.`);
   }
   const startedAtMs = broker.clock.monotonic();
-  const stop = startedAtMs < broker.nextCpuProfileAtMs ? null : (broker.cpuProfiler?.start() ?? null);
-  if (stop === null) {
-    return reject(kafkaErrors.POLICY_VIOLATION, "Another CPU profile is running or has just ended; retry later.");
-  }
+  if (startedAtMs < broker.nextCpuProfileAtMs) return reject(kafkaErrors.POLICY_VIOLATION, BUSY);
+  const shortage = cpuShortageOf(broker, expectedStallMs);
+  const stop = shortage === null ? (broker.cpuProfiler?.start() ?? null) : null;
   const stallMs = Math.round(broker.clock.monotonic() - startedAtMs);
   broker.nextCpuProfileAtMs = startedAtMs + stallMs * PAUSE_PER_STALL;
+  if (stop === null) return reject(kafkaErrors.POLICY_VIOLATION, shortage ?? BUSY);
   broker.logger.info("CPU profile started", { durationMs, stallMs, remote: call.remoteHost });
   const finish = (): void => {
     timer.cancel();
