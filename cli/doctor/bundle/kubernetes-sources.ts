@@ -2,7 +2,7 @@ import type { KubeConfig, V1Pod } from "@kubernetes/client-node";
 import { isTidemarkError } from "#base/errors.ts";
 import { objectPath } from "../../../operator/adapters/kubernetes/paths.ts";
 import { dataOf, fieldsOf, type Kind, type KubernetesObject, kinds } from "../../../operator/ports/kubernetes.ts";
-import { BROKER_HTTP_PORT } from "../../../operator/resources/listeners.ts";
+import { BROKER_HTTP_PORT, DEFAULT_LISTENERS } from "../../../operator/resources/listeners.ts";
 import { CLUSTER_LABEL, INSTANCE_LABEL, namesOf } from "../../../operator/specs/naming.ts";
 import type { ClusterApi, FoundCluster } from "../../client/kubernetes/kubernetes-access.ts";
 import { CONTAINERS } from "./allowed-fields.ts";
@@ -66,7 +66,7 @@ export class KubernetesSources {
     const contents = this.#contents;
     const clusters = (await contents.json(fileOf("Cluster"), async () => [(await found).resource])) ?? [];
     const ordinals = Array.from({ length: clusters[0]?.spec.replicas ?? 0 }, (_, ordinal) => ordinal);
-    const listeners = clusters[0]?.spec.listeners?.map(({ name }) => name) ?? [];
+    const listeners = clusters[0]?.spec.listeners?.map(({ name }) => name ?? DEFAULT_LISTENERS[0].name) ?? [];
     const pods = this.#pods(ordinals.map(namesOf(this.#place.name).pod));
     const operators = this.#operatorPods();
     const others = [...OWNED_KINDS.map((kind) => this.#owned(kind)), this.#members("Topic"), this.#members("User")];
