@@ -33,7 +33,7 @@ export function authorize({ access }: Execution, operation: SubjectOperation, su
   const remedy =
     access.isForeign?.(operation, subject) === true
       ? `your namespace did not create it; use another name, or ask an administrator for ${operation} on its topic`
-      : `add an ACL that allows ${operation} on its topic`;
+      : `this needs an ACL that allows ${operation} on its topic, and no Deny ACL`;
   reject("forbidden", `Not authorized for subject '${subject}': ${remedy}.`);
 }
 
@@ -46,7 +46,10 @@ export function madeInOf({ state, access }: Execution, operation: SubjectOperati
 
 export function authorizeCluster({ access }: Execution, action: string): void {
   if (access.mayAlterCluster) return;
-  reject("forbidden", `Not authorized to ${action}: add an ACL that allows Alter on the cluster.`);
+  reject(
+    "forbidden",
+    `Not authorized to ${action}: this needs an ACL that allows Alter on the cluster, and no Deny ACL.`,
+  );
 }
 
 /** A subject that the caller sees, and that has one of the versions or references it, directly or not. */
