@@ -4,7 +4,15 @@ import { endWithLauncher } from "./local/launch-context.ts";
 import { applyProfile } from "./profiles/apply-profile.ts";
 import { confirmIfProtected } from "./profiles/protection.ts";
 import { parse, program } from "./program.ts";
-import { completeAdviceWith, exitWith, FAILED, USAGE, warn } from "./terminal/exit.ts";
+import {
+  completeAdviceWith,
+  exitExplained,
+  exitWith,
+  explainFailuresWith,
+  FAILED,
+  USAGE,
+  warn,
+} from "./terminal/exit.ts";
 import { watchOptionMistakes } from "./terminal/option-mistakes.ts";
 
 enableCompileCache();
@@ -24,6 +32,7 @@ try {
   root.hook("preAction", (_, command) => {
     for (const mistake of mistakes) warn(`warning: ${mistake}`);
     applyProfile(command, process.env);
+    explainFailuresWith(async (line) => (await import("./denial.ts")).withDenialExplained(line, command));
     return confirmIfProtected(command, process.argv.slice(2));
   });
   root.hook("preAction", async (_, command) => {
@@ -35,5 +44,5 @@ try {
   await parse(root, process.argv.slice(2));
 } catch (error) {
   if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? 0 : USAGE;
-  else exitWith(FAILED, error);
+  else await exitExplained(error);
 }

@@ -1,5 +1,6 @@
 import { isRetriableCode, type KafkaErrorName, kafkaErrorName } from "#base/error-codes.ts";
 import { isTidemarkError } from "#base/errors.ts";
+import type { AclResource } from "#contract/denial-advice.ts";
 
 const SEE_INTERNAL_TOPICS = "see the internal topics in `tidemark topics list`";
 
@@ -101,18 +102,35 @@ export function throwIfPermanent(error: unknown): void {
   if (cause !== undefined) throw cause;
 }
 
-const DENIED: Readonly<Record<string, string>> = {
-  TOPIC_AUTHORIZATION_FAILED: "the topic",
-  GROUP_AUTHORIZATION_FAILED: "the group",
-  CLUSTER_AUTHORIZATION_FAILED: "the cluster",
-  TRANSACTIONAL_ID_AUTHORIZATION_FAILED: "the transactional id",
-};
+const DENIED: ReadonlyMap<string, AclResource> = new Map([
+  ["TOPIC_AUTHORIZATION_FAILED", "topic"],
+  ["GROUP_AUTHORIZATION_FAILED", "group"],
+  ["CLUSTER_AUTHORIZATION_FAILED", "cluster"],
+  ["TRANSACTIONAL_ID_AUTHORIZATION_FAILED", "transactional-id"],
+]);
+
+/** Ends the message of a denial, unless its cause was looked up. */
+export const GENERAL_DENIAL_ADVICE = "; an Allow is missing or a Deny applies, so see `tidemark acls`";
+
+/** The type of resource of one of Kafka's authorization errors, by its name; null for any other error. */
+export const deniedResourceOf = (name: string): AclResource | null => DENIED.get(name) ?? null;
 
 /** The message for one of Kafka's authorization errors, by its name; null for any other error. */
 export function denialText(name: string): string | null {
-  if (!Object.hasOwn(DENIED, name)) return null;
-  return `not authorized: the ACLs on ${DENIED[name]} do not allow this to your user (${name}); see \`tidemark acls\``;
+  const type = deniedResourceOf(name)?.replace("-", " ");
+  if (type === undefined) return null;
+  return `not authorized: the ACLs on the ${type} do not allow this to your user (${name})${GENERAL_DENIAL_ADVICE}`;
 }
+
+/** The type of resource of the `denialText` in a message; null if it has none. */
+export const deniedResourceIn = (message: string): AclResource | null =>
+  DENIED.entries().find(([name]) => message.includes(denialText(name)!))?.[1] ?? null;
 
 /** The message for the authorization error in `error`; null if there is none. */
 export const denialIn = (error: unknown): string | null => denialText(kafkaErrorIn(error)?.errorName ?? "");
+
+/** For `catch`, after a lookup that the user may lack the permission for. Throws any other error. */
+export function nullIfDenied(error: unknown): null {
+  if (denialIn(error) === null) throw error;
+  return null;
+}

@@ -26,3 +26,7 @@ export interface ClientSecurity {
 
 export const isAwsIam = (sasl: ClientSecurity["sasl"]): boolean =>
   sasl?.mechanism === "OAUTHBEARER" && sasl.isAwsIam === true;
+
+/** Whether the credentials name the principal. Brokers derive it from a token or certificate by their own rules. */
+export const hasExactPrincipal = ({ sasl, tls }: ClientSecurity): boolean =>
+  sasl === undefined ? (tls?.cert ?? tls?.pfx) === undefined : sasl.mechanism !== "OAUTHBEARER";

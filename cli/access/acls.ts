@@ -4,7 +4,7 @@ import { principalIn, spelled, userNameOf } from "#contract/matchable.ts";
 import { ADMIN_PRINCIPAL, isGroupPrincipal, principalOf } from "#contract/users.ts";
 import { warnIfMisspelt } from "../client/misspellings.ts";
 import { withAdmin } from "../client/with-admin.ts";
-import { aclsOf, deleteAcl, storeAcls } from "../../client/admin/acl-requests.ts";
+import { aclsOf, addAcls, deleteAcl } from "../../client/admin/acl-requests.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { endWithReader, warn } from "../terminal/exit.ts";
 import { type Output, print } from "../terminal/table.ts";
@@ -85,7 +85,7 @@ const HEAD = ["PRINCIPAL", "RULE", "OPERATION", "ON", "NAME", "FROM"];
 /** `tidemark acls list`: every ACL. */
 export async function listAcls(options: ClientOptions & { readonly output: Output }): Promise<void> {
   endWithReader();
-  const acls = await withAdmin(options, aclsOf);
+  const acls = await withAdmin(options, (client) => aclsOf(client));
   print(options.output, { json: acls, rows: [HEAD, ...acls.map(shown)] });
 }
 
@@ -95,8 +95,11 @@ export async function addAcl(user: string, operation: string, options: AclOption
   const row = rowOf(isLiteral ? principalOf(user) : principalIn(user), operation, options);
   if (!isLiteral) expectMatchable(row);
   await withAdmin(options, async (client) => {
-    for (const problem of await storeAcls(client, [row])) warn(`warning: the ACL was added, but ${problem}`);
-    if (isLiteral) return;
+    const { existingCount, warnings } = await addAcls(client, [row]);
+    const isNew = existingCount === 0;
+    if (!isNew) warn("the ACL exists already");
+    for (const problem of warnings) warn(`warning: the ACL ${isNew ? "was added" : "exists"}, but ${problem}`);
+    if (isLiteral || !isNew) return;
     const undo = "acls remove";
     if (!isGroupPrincipal(user)) await warnIfMisspelt(client, { kind: "user", name: userNameOf(user), undo });
     if (row.patternType === "PREFIXED") return;

@@ -36,6 +36,11 @@ export interface ClientOptions {
 /** Reaches the cluster with these settings; null: with those that the cluster itself provides, if any. */
 type Open = (security: ClientSecurity | null) => Promise<BrokerAccess>;
 
+let reopen: (() => Promise<BrokerAccess>) | null = null;
+
+/** Another access like the latest one, or null. It does not read the client file again, which may be a pipe. */
+export const reopenedAccess = async (): Promise<BrokerAccess | null> => (await reopen?.()) ?? null;
+
 /** @throws TidemarkError BAD_INPUT, PEER_UNREACHABLE, REFUSED. */
 export async function brokerAccess(options: ClientOptions): Promise<BrokerAccess> {
   const { bootstrap, cluster, data, isDataNamed = false } = options;
@@ -49,6 +54,7 @@ export async function brokerAccess(options: ClientOptions): Promise<BrokerAccess
       if (isDataNamed && (bootstrap ?? cluster) !== undefined) {
         await (await import("./same-cluster.ts")).expectClusterOf(data, access);
       }
+      reopen = () => opened(security);
       return access;
     } catch (error) {
       access.close();

@@ -5,7 +5,7 @@ import { stopOnSignals } from "#adapters/process-end.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { Logger } from "#base/logging.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
-import { clusterArguments } from "../client/cluster-arguments.ts";
+import { adminArguments, clusterArguments } from "../client/cluster-arguments.ts";
 import { type RegistryOptions, registrySettings } from "../client/registry-options.ts";
 import { clusterIdAt } from "../client/same-cluster.ts";
 import { IDENTITY_FILE, readIdentity } from "../local/cluster-file.ts";
@@ -65,6 +65,7 @@ export async function serveConsole(options: ServeOptions): Promise<void> {
     isReadOnly: options.readOnly === true,
     fetchBytesPerSecond: options.fetchRate === undefined ? undefined : options.fetchRate * 1_000_000,
     commandOptions: commandOptionsOf(options, { isLocal: localName !== null }),
+    adminOptions: adminArguments(options, access),
     logger: terminalLogger,
     port,
     file,

@@ -9,7 +9,14 @@ import { writeConsoleFile } from "../local/console-files.ts";
 import { LOOPBACK } from "./ports.ts";
 
 type Shared =
-  "clusterName" | "access" | "registry" | "isReadOnly" | "fetchBytesPerSecond" | "commandOptions" | "logger";
+  | "clusterName"
+  | "access"
+  | "registry"
+  | "isReadOnly"
+  | "fetchBytesPerSecond"
+  | "commandOptions"
+  | "adminOptions"
+  | "logger";
 
 interface LocalConsoleOptions extends Pick<ConsoleOptions, Shared> {
   /** Default: loopback. */

@@ -5,7 +5,7 @@ import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
 import { warnIfCreatedByMistake } from "../client/misspellings.ts";
 import { type RegistryOptions, registrySettings } from "../client/registry-options.ts";
 import { KafkaClient } from "../../client/kafka-client.ts";
-import { endWithReader, exitWith, FAILED, warn } from "../terminal/exit.ts";
+import { endWithReader, exitExplained, exitWith, FAILED, warn } from "../terminal/exit.ts";
 import { onSignals, STOP_SIGNALS } from "../terminal/signals.ts";
 import { amountText, StatusLine } from "../terminal/progress-line.ts";
 import { GroupReader } from "../../client/consumer/group-reader.ts";
@@ -197,7 +197,7 @@ export async function consume(topic: string, options: ConsumeOptions): Promise<v
   } catch (error) {
     printer.end(false);
     client.close();
-    exitWith(FAILED, error);
+    return exitExplained(error);
   }
   printer.end(stop.isRequested);
   client.close();

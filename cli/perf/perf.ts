@@ -4,7 +4,7 @@ import { AdminClient } from "../../client/admin/admin-client.ts";
 import { requestDeletion, requestTopic } from "../../client/admin/topic-requests.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
 import { durationText } from "../terminal/durations.ts";
-import { exitWith, FAILED, INTERRUPTED, lineFor, warn } from "../terminal/exit.ts";
+import { exitExplained, FAILED, INTERRUPTED, lineFor, warn } from "../terminal/exit.ts";
 import { onSignals, STOP_SIGNALS } from "../terminal/signals.ts";
 import { assignments } from "../terminal/key-values.ts";
 import { jsonText, type Output } from "../terminal/table.ts";
@@ -58,7 +58,7 @@ export async function perf(options: PerfOptions): Promise<never> {
   const outcome: unknown = abort.signal.reason;
   // Also after a failed creation, whose response may have been lost.
   const isDeleted = await deleteTopic(test);
-  if (outcome !== undefined && outcome !== INTERRUPTED) exitWith(FAILED, outcome);
+  if (outcome !== undefined && outcome !== INTERRUPTED) return exitExplained(outcome);
   if (!isDeleted) process.exit(FAILED);
   process.exit(outcome === INTERRUPTED ? INTERRUPTED : 0);
 }

@@ -6,7 +6,7 @@ import { warnIfCreatedByMistake } from "../client/misspellings.ts";
 import { type RegistryOptions, registrySettings } from "../client/registry-options.ts";
 import { openToRead } from "../local/files.ts";
 import type { CodecName } from "../terminal/command-options.ts";
-import { FAILED, INTERRUPTED, lineFor, warn } from "../terminal/exit.ts";
+import { INTERRUPTED, lineFor, warn } from "../terminal/exit.ts";
 import { onSignals } from "../terminal/signals.ts";
 import { amountText, StatusLine } from "../terminal/progress-line.ts";
 import { counted } from "../terminal/units.ts";
@@ -59,16 +59,17 @@ export async function produce(topic: string, files: readonly string[], options: 
     await Promise.all([schemas.awaitWarnings(), creationNotice]);
     await producer.close();
     feed.end();
-    warn(`${lineFor(error)}; ${ackedText(sender)}`);
-    process.exit(FAILED);
+    throw new TidemarkError("REFUSED", `${lineFor(error)}; ${ackedText(sender)}`, { cause: error });
   }
   await Promise.all([schemas.awaitWarnings(), creationNotice]);
   await producer.close();
   feed.end();
   if (sender.fault !== null) {
     const why = sender.fault.message;
-    warn(`topic ${topic}: ${why}; ${sender.safe} records were acked, later ones may not be`);
-    process.exit(FAILED);
+    throw new TidemarkError(
+      "REFUSED",
+      `topic ${topic}: ${why}; ${sender.safe} records were acked, later ones may not be`,
+    );
   }
   process.exit(feed.wasInterrupted ? INTERRUPTED : 0);
 }

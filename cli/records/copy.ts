@@ -15,7 +15,7 @@ import { rangeOf, rejectShortTime, type SelectedRange } from "../consume/selecte
 import type { SelectionOptions } from "../consume/selection-options.ts";
 import type { CodecName } from "../terminal/command-options.ts";
 import { isConfirmed, isInteractive } from "../client/confirmation.ts";
-import { exitWith, FAILED, INTERRUPTED, warn } from "../terminal/exit.ts";
+import { exitExplained, FAILED, INTERRUPTED, warn } from "../terminal/exit.ts";
 import { onSignals, STOP_SIGNALS } from "../terminal/signals.ts";
 import type { PartitionerName } from "../terminal/partitioner-option.ts";
 import { amountText, StatusLine } from "../terminal/progress-line.ts";
@@ -116,7 +116,7 @@ class Copy {
       (error: Error) => error,
     );
     await this.#print({ ...preview, writer });
-    if (failure !== null) exitWith(FAILED, failure);
+    if (failure !== null) return exitExplained(failure);
     process.exit(writer.records < plan.records ? INTERRUPTED : 0);
   }
 

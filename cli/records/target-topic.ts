@@ -4,7 +4,7 @@ import { metadata } from "#protocol/apis/03-metadata.ts";
 import type { AdminClient } from "../../client/admin/admin-client.ts";
 import { configsOf } from "../../client/admin/config-requests.ts";
 import { mirrorStatus } from "../../client/admin/mirror-status.ts";
-import { denialIn } from "../../client/errors.ts";
+import { denialText, nullIfDenied } from "../../client/errors.ts";
 
 const OPERATIONS_NOT_REPORTED = -0x8000_0000;
 
@@ -15,12 +15,6 @@ export interface TargetTopic {
   readonly partitionCount: number;
   /** Null if the user may not describe the configuration. */
   readonly config: ReadonlyMap<string, string | null> | null;
-}
-
-/** A user needs no permission beyond that for the change itself. */
-function nullIfDenied(error: unknown): null {
-  if (denialIn(error) === null) throw error;
-  return null;
 }
 
 /** @throws TidemarkError if the topic is missing, internal or mirrored, or the user lacks the permission. */
@@ -40,8 +34,9 @@ export async function targetTopic(
   const rejection = (reason: string): TidemarkError => new TidemarkError("REFUSED", `topic ${name} ${reason}`);
   if (isInternal) throw rejection("is an internal topic; this command cannot change it");
   if (allowed !== OPERATIONS_NOT_REPORTED && (allowed & (1 << operations[operation])) === 0) {
-    throw rejection(`has no ACL that allows ${operation} for this user; see \`tidemark acls list\``);
+    throw new TidemarkError("REFUSED", `topic ${name}: ${denialText("TOPIC_AUTHORIZATION_FAILED")}`);
   }
+  // A user needs no permission beyond that for the change itself.
   const status = await mirrorStatus(admin, [name]).catch(nullIfDenied);
   if (status?.topics.some(({ mirror }) => mirror !== null)) {
     throw rejection("is mirrored; change it in the source cluster, or promote it first");

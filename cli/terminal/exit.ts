@@ -36,7 +36,23 @@ export const withCompleteAdvice = (message: string): string => completion(messag
 
 /** Writes one line to standard error. It may quote what a broker or a file says. */
 export function warn(text: string): void {
-  process.stderr.write(`tidemark: ${withoutControls(withCompleteAdvice(text))}\n`);
+  writeLine(withCompleteAdvice(text));
+}
+
+const writeLine = (text: string): void => void process.stderr.write(`tidemark: ${withoutControls(text)}\n`);
+
+let explanation = async (line: string): Promise<string> => withCompleteAdvice(line);
+
+/** `explain` completes the advice of a command's last line, and may ask the cluster why the command has failed. */
+export function explainFailuresWith(explain: typeof explanation): void {
+  explanation = explain;
+}
+
+/** Ends the process as `exitWith` does, for a failure that may be a denial. */
+export async function exitExplained(error: unknown): Promise<never> {
+  if (!isTidemarkError(error)) exitWith(FAILED, error);
+  writeLine(await explanation(lineFor(error)));
+  process.exit(FAILED);
 }
 
 /** Ends the process with one line on standard error, never a stack trace. */

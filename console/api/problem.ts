@@ -1,3 +1,5 @@
+import type { NeededAcl } from "#contract/denial-advice.ts";
+
 /** Why a request failed. It is the body of every error response of the API. */
 export interface Problem {
   readonly kind:
@@ -14,8 +16,10 @@ export interface Problem {
     | "internal";
   /** One line that says what is wrong and what to do. */
   readonly message: string;
-  /** A command that resolves the problem, such as the one that adds a missing ACL. */
+  /** A command that resolves the problem. */
   readonly command?: string;
+  /** What was denied. `access.explainDenial` says why. */
+  readonly acl?: NeededAcl;
 }
 
 export class ProblemError extends Error {

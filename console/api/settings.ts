@@ -1,3 +1,5 @@
+import type { NoInput } from "./no-input.ts";
+
 /** A topic, or a broker by its id. The broker "" stands for the defaults of all brokers. */
 export interface SettingsResource {
   readonly kind: "topic" | "broker";
@@ -32,12 +34,18 @@ export interface SettingChange {
   readonly isConfirmed: boolean;
 }
 
-/** `unconfirmed`: nothing was changed, because the change may delete records. */
-export type SettingOutcome = { readonly kind: "changed" } | { readonly kind: "unconfirmed"; readonly warning: string };
+/**
+ * `added`: the resource had no value of its own. `unchanged`: it had this value already, or none to reset.
+ * `unconfirmed`: nothing was changed, because the change may delete records.
+ */
+export type SettingOutcome =
+  { readonly kind: "added" | "changed" | "unchanged" } | { readonly kind: "unconfirmed"; readonly warning: string };
 
 export interface SettingsApi {
   /** Sorted by key. */
   "settings.describe": { input: { resource: SettingsResource }; output: readonly Setting[] };
+  /** The keys that can be set for all brokers, without values. */
+  "settings.clusterWide": { input: NoInput; output: readonly Setting[] };
   "settings.change": { input: SettingChange; output: SettingOutcome };
 }
 

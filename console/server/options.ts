@@ -58,5 +58,7 @@ export interface ConsoleOptions {
   readonly idleTimeoutMs: number;
   /** The options with which a `tidemark` command selects this cluster. */
   readonly commandOptions: readonly string[];
+  /** The same for an administrator, if `commandOptions` name the credentials of a user. */
+  readonly adminOptions?: readonly string[];
   readonly logger: Logger;
 }

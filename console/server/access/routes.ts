@@ -1,28 +1,35 @@
 import { type Check, flag, isObject, nullable, object, oneOf } from "#base/shape.ts";
 import { operations, patternTypes, permissions, resourceTypes } from "#contract/acls.ts";
-import { quotaKeys, quotaTypes } from "#contract/quotas.ts";
-import { aclsOf, deleteAcl, storeAcls } from "../../../client/admin/acl-requests.ts";
+import { quotaEntityKey, quotaKeys, quotaTypes } from "#contract/quotas.ts";
+import { aclsOf, addAcls, deleteAcl } from "../../../client/admin/acl-requests.ts";
 import { alterQuotas, quotasOf } from "../../../client/admin/quota-requests.ts";
 import { deleteCredentials, randomPassword, storePassword, usersOf } from "../../../client/admin/user-requests.ts";
-import { kafkaErrorIn } from "../../../client/errors.ts";
+import { kafkaErrorIn, nullIfDenied } from "../../../client/errors.ts";
 import { PASSWORD_LENGTH_MAX } from "../../api/access.ts";
+import type { InputOf } from "../../api/api.ts";
 import { ProblemError } from "../../api/problem.ts";
-import { needing } from "../authorization.ts";
+import { explainDenial, needing } from "../authorization.ts";
 import { change, query, type Route, type Viewer } from "../route.ts";
-import { listUpTo, protocolText, textUpTo } from "../input-checks.ts";
+import { anyOf, listUpTo, protocolText, textUpTo } from "../input-checks.ts";
 
 const noInput = object({});
 const password: Check = (value) => value !== "" && textUpTo(PASSWORD_LENGTH_MAX)(value);
 
+const aclOperation = oneOf(...Object.keys(operations));
 const acl = object({
   resourceType: oneOf(...Object.keys(resourceTypes)),
   resourceName: protocolText,
   patternType: oneOf(...Object.keys(patternTypes)),
   principal: protocolText,
   host: protocolText,
-  operation: oneOf(...Object.keys(operations)),
+  operation: aclOperation,
   permission: oneOf(...Object.keys(permissions)),
 });
+
+const neededAcl = anyOf(
+  object({ operation: aclOperation, resource: oneOf("topic", "group", "transactional-id"), name: protocolText }),
+  object({ operation: aclOperation, resource: oneOf("cluster") }),
+);
 
 /** An object that has some of `keys`, and no others. */
 const someOf =
@@ -38,17 +45,29 @@ const quotaChange = object({
 const onCluster = <T>(viewer: Viewer, operation: string, requests: () => Promise<T>): Promise<T> =>
   needing(viewer, [{ operation, resource: "cluster" }], requests);
 
+function nullWithoutAuthorizer(error: unknown): null {
+  if (kafkaErrorIn(error)?.errorName === "SECURITY_DISABLED") return null;
+  throw error;
+}
+
+/** Whether the change only removes quotas that do not exist. Brokers accept such a change. */
+async function removesNothing({ admin }: Viewer, { entity, values }: InputOf<"access.changeQuotas">): Promise<boolean> {
+  if (Object.values(values).some((value) => value !== null)) return false;
+  const quotas = await quotasOf(admin).catch(nullIfDenied);
+  const stored = quotas?.find((one) => quotaEntityKey(one.entity) === quotaEntityKey(entity))?.values ?? {};
+  return quotas !== null && !Object.keys(values).some((key) => key in stored);
+}
+
 export const accessRoutes: readonly Route[] = [
   query("access.users", noInput, (_, { viewer }) => onCluster(viewer, "DESCRIBE", () => usersOf(viewer.admin))),
 
-  query("access.acls", noInput, async (_, { viewer }) => {
-    try {
-      return { acls: await onCluster(viewer, "DESCRIBE", () => aclsOf(viewer.admin)) };
-    } catch (error) {
-      if (kafkaErrorIn(error)?.errorName === "SECURITY_DISABLED") return { acls: null };
-      throw error;
-    }
-  }),
+  query("access.acls", noInput, async (_, { viewer }) => ({
+    acls: await onCluster(viewer, "DESCRIBE", () => aclsOf(viewer.admin)).catch(nullWithoutAuthorizer),
+  })),
+
+  query("access.explainDenial", neededAcl, (needed, { viewer }) =>
+    explainDenial(viewer, needed).catch(nullWithoutAuthorizer),
+  ),
 
   query("access.quotas", noInput, (_, { viewer }) =>
     onCluster(viewer, "DESCRIBE_CONFIGS", () => quotasOf(viewer.admin)),
@@ -70,12 +89,8 @@ export const accessRoutes: readonly Route[] = [
     return null;
   }),
 
-  change(
-    "access.addAcls",
-    object({ acls: listUpTo(Object.keys(operations).length, acl) }),
-    async ({ acls }, { viewer }) => ({
-      warnings: await onCluster(viewer, "ALTER", () => storeAcls(viewer.admin, acls)),
-    }),
+  change("access.addAcls", object({ acls: listUpTo(Object.keys(operations).length, acl) }), ({ acls }, { viewer }) =>
+    onCluster(viewer, "ALTER", () => addAcls(viewer.admin, acls)),
   ),
 
   change("access.removeAcl", object({ acl }), async ({ acl: row }, { viewer }) => {
@@ -84,7 +99,9 @@ export const accessRoutes: readonly Route[] = [
   }),
 
   change("access.changeQuotas", quotaChange, async ({ entity, values }, { viewer }) => {
+    const isMissing = await removesNothing(viewer, { entity, values });
     await onCluster(viewer, "ALTER_CONFIGS", () => alterQuotas(viewer.admin, { entity, values }));
+    if (isMissing) throw new ProblemError({ kind: "not-found", message: "these quotas do not exist any more" });
     return null;
   }),
 ];

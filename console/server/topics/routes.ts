@@ -7,7 +7,7 @@ import { change, query, type Route } from "../route.ts";
 import { anyOf, countUpTo, listUpTo, matching, protocolText } from "../input-checks.ts";
 import { topicLags } from "./lags.ts";
 import { partitionDetails } from "./partitions.ts";
-import { changeSetting, describeSettings } from "./settings.ts";
+import { changeSetting, clusterWideSettings, describeSettings } from "./settings.ts";
 
 const CONFIGS_MAX = 128;
 
@@ -55,6 +55,8 @@ export const topicsRoutes: readonly Route[] = [
   }),
 
   query("settings.describe", object({ resource }), (input, { viewer }) => describeSettings(viewer, input.resource)),
+
+  query("settings.clusterWide", object({}), async () => clusterWideSettings()),
 
   change("settings.change", settingChange, (input, { viewer }) => changeSetting(viewer, input)),
 ];

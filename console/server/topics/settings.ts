@@ -1,11 +1,19 @@
 import { configSources, configTypeNumbers } from "#contract/config-description.ts";
 import { brokerConfigKeys, topicConfigKeys } from "#contract/config-keys.ts";
+import type { NeededAcl } from "#contract/denial-advice.ts";
 import { alterConfigs, type ConfigEntry, configsOf } from "../../../client/admin/config-requests.ts";
 import { checkDeletion } from "../../../client/admin/deletion-check.ts";
 import { deletionWarning } from "../../../client/admin/deletion-warning.ts";
+import { nullIfDenied } from "../../../client/errors.ts";
 import { bytesText, durationText } from "../../api/format.ts";
-import type { NeededAcl } from "../../api/missing-acl.ts";
-import type { Setting, SettingChange, SettingOutcome, SettingSource, SettingsResource } from "../../api/settings.ts";
+import {
+  ownSourceOf,
+  type Setting,
+  type SettingChange,
+  type SettingOutcome,
+  type SettingSource,
+  type SettingsResource,
+} from "../../api/settings.ts";
 import { needing } from "../authorization.ts";
 import type { Viewer } from "../route.ts";
 
@@ -60,6 +68,16 @@ export function settingOf(entry: ConfigEntry, kind: SettingsResource["kind"]): S
   };
 }
 
+/** Brokers describe only the cluster-wide keys that are set, so these come from the console's own table. */
+export const clusterWideSettings = (): Setting[] =>
+  [...brokerConfigKeys.values()]
+    .filter(({ update }) => update !== "readOnly")
+    .map(({ name, type, doc }) => {
+      const unset = { value: null, readOnly: false, isSensitive: false, configSource: configSources.default };
+      const entry = { ...unset, name, synonyms: [], configType: configTypeNumbers[type], documentation: doc };
+      return settingOf(entry, "broker");
+    });
+
 const aclFor = ({ kind, name }: SettingsResource, operation: string): NeededAcl =>
   kind === "topic" ? { operation, resource: "topic", name } : { operation, resource: "cluster" };
 
@@ -76,12 +94,23 @@ async function warningOf({ admin }: Viewer, { resource, key, value }: SettingCha
   return warning === null ? null : `This change ${warning}. That cannot be undone.`;
 }
 
+async function effectOf({ admin }: Viewer, change: SettingChange): Promise<"added" | "changed" | "unchanged"> {
+  const { resource, key, value } = change;
+  const entries = await configsOf(admin, resource).catch(nullIfDenied);
+  if (entries === null) return "changed";
+  const own = entries.find(({ name, configSource }) => name === key && SOURCES[configSource] === ownSourceOf(resource));
+  if (own === undefined) return value === null ? "unchanged" : "added";
+  return value !== null && own.value === value ? "unchanged" : "changed";
+}
+
 export function changeSetting(viewer: Viewer, change: SettingChange): Promise<SettingOutcome> {
   const { resource, key, value, isConfirmed } = change;
   return needing(viewer, [aclFor(resource, "ALTER_CONFIGS")], async () => {
     const warning = isConfirmed ? null : await warningOf(viewer, change);
     if (warning !== null) return { kind: "unconfirmed", warning };
+    const kind = await effectOf(viewer, change);
+    // Also if nothing differs: the reset of a throttle key lifts the throttles of running moves.
     await alterConfigs(viewer.admin, resource, [[key, value]]);
-    return { kind: "changed" };
+    return { kind };
   });
 }

@@ -1,6 +1,7 @@
 import { signal } from "@preact/signals";
 import { shellCommand } from "#base/shell-command.ts";
-import { missingAcl, type NeededAcl } from "../../api/missing-acl.ts";
+import type { NeededAcl } from "#contract/denial-advice.ts";
+import { missingAcl } from "../../api/missing-acl.ts";
 import type { Problem } from "../../api/problem.ts";
 import type { SessionInfo } from "../../api/session.ts";
 

@@ -5,9 +5,10 @@ import type { ComponentChildren, VNode } from "preact";
 import { printable } from "#base/printable.ts";
 import { capitalized } from "../../api/format.ts";
 import type { Problem } from "../../api/problem.ts";
-import type { Loadable } from "../lib/use-call.ts";
+import { type Loadable, useCall } from "../lib/use-call.ts";
 import { Button } from "./button.tsx";
 import { CodeBlock } from "./code.tsx";
+import { DenialAdvice } from "./denial-advice.tsx";
 
 const ICONS = { info: Info, warning: TriangleAlert, bad: CircleAlert } as const;
 
@@ -31,12 +32,14 @@ export function Notice({ tone = "info", icon: Icon = ICONS[tone], action, childr
 
 export function ProblemNotice({ problem, onRetry }: { problem: Problem; onRetry?: () => void }): VNode {
   const isDenied = problem.kind === "denied" || problem.kind === "read-only";
+  const advice = useCall("access.explainDenial", problem.acl ?? null).data;
   const retry = onRetry !== undefined && <Button onClick={onRetry}>Retry</Button>;
   return (
     <div role="alert">
       <Notice tone={isDenied ? "info" : "bad"} icon={isDenied ? Lock : CircleAlert} action={retry}>
         <p>{printable(capitalized(problem.message))}</p>
         {problem.command !== undefined && <CodeBlock text={problem.command} what="command" />}
+        <DenialAdvice advice={advice} />
       </Notice>
     </div>
   );

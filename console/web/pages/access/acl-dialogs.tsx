@@ -101,6 +101,12 @@ function AclFields({ form, onChange }: { form: AclForm; onChange: (form: AclForm
   );
 }
 
+function addedText({ count, existingCount }: { count: number; existingCount: number }): string {
+  if (existingCount === count) return count === 1 ? "The ACL exists already" : `The ${count} ACLs exist already`;
+  const added = `Added ${counted(count - existingCount, "ACL")}`;
+  return existingCount === 0 ? added : `${added}; ${existingCount} ${existingCount === 1 ? "exists" : "exist"} already`;
+}
+
 export function AddAclDialog({ acls, onChanged, onClose, ...props }: AclDialogProps & { user: string }): VNode {
   const [form, setForm] = useState<AclForm>({
     user: props.user,
@@ -132,10 +138,10 @@ export function AddAclDialog({ acls, onChanged, onClose, ...props }: AclDialogPr
   const access = { acls, principal: session.principal };
   const lockout = useLockoutConsent(additionLocksOut(added, access) ? lockoutText(shared.principal) : null);
   const add = async (): Promise<void> => {
-    const { warnings } = await call("access.addAcls", { acls: added });
+    const { existingCount, warnings } = await call("access.addAcls", { acls: added });
     onChanged();
     onClose();
-    const done = `Added ${counted(added.length, "ACL")}`;
+    const done = addedText({ count: added.length, existingCount });
     if (warnings.length === 0) showDone(done);
     else showProblem({ kind: "invalid", message: `${done}, but ${warnings.join("; ")}` });
     await refreshCluster();

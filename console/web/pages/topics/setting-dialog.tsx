@@ -1,5 +1,5 @@
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { printable } from "#base/printable.ts";
 import { settingCommand } from "../../../api/admin-commands.ts";
 import type { TopicState } from "../../../api/cluster-state.ts";
@@ -26,6 +26,8 @@ export interface SettingEdit {
 interface SettingDialogProps extends SettingEdit {
   readonly resource: SettingsResource;
   readonly topic: TopicState | undefined;
+  /** Chooses the key of a new setting. */
+  readonly keyField?: VNode;
   readonly onChanged: () => void;
   readonly onClose: () => void;
 }
@@ -63,10 +65,20 @@ function Fallback({ setting: { key, fallback } }: { setting: Setting }): VNode {
   );
 }
 
-export function SettingDialog({ setting, isReset, resource, topic, onChanged, onClose }: SettingDialogProps): VNode {
+function doneText(outcome: "added" | "changed" | "unchanged", { setting: { key }, isReset }: SettingEdit): string {
+  if (outcome === "unchanged") return isReset ? `${key} is not set any more` : `${key} has this value already`;
+  return `${isReset ? "Reset" : outcome === "added" ? "Set" : "Changed"} ${key}`;
+}
+
+export function SettingDialog(props: SettingDialogProps): VNode {
+  const { setting, isReset, resource, topic, keyField, onChanged, onClose } = props;
   const { key } = setting;
   const [text, setText] = useState(editableText(key, setting.value ?? ""));
   const [unconfirmed, setUnconfirmed] = useState<{ text: string; warning: string } | null>(null);
+  useLayoutEffect(() => {
+    setText(editableText(key, setting.value ?? ""));
+    setUnconfirmed(null);
+  }, [key]);
   // A warning is about the value that was sent, so another value is checked again.
   const warning = unconfirmed?.text === text ? unconfirmed.warning : null;
   const consent = useConsent(warning, "Allow these records to be deleted");
@@ -78,19 +90,22 @@ export function SettingDialog({ setting, isReset, resource, topic, onChanged, on
     if (outcome.kind === "unconfirmed") return setUnconfirmed({ text, warning: outcome.warning });
     onChanged();
     onClose();
-    showDone(`${isReset ? "Reset" : "Changed"} ${key}`);
+    showDone(doneText(outcome.kind, props));
   };
   const shown = setting.isSensitive && !isReset ? "VALUE" : value;
   return (
     <FormDialog
-      title={`${isReset ? "Reset" : "Edit"} ${key}`}
+      title={keyField === undefined ? `${isReset ? "Reset" : "Edit"} ${key}` : "Add a setting"}
       submitLabel={isReset ? "Reset" : "Save"}
-      command={problem === undefined ? settingCommand({ resource, key, value: shown }, currentSession()) : null}
+      command={
+        problem === undefined && key !== "" ? settingCommand({ resource, key, value: shown }, currentSession()) : null
+      }
       isDestructive={warning !== null}
-      canSubmit={consent.isGiven && !(setting.isSensitive && value === "")}
+      canSubmit={consent.isGiven && key !== "" && !(setting.isSensitive && value === "")}
       onSubmit={save}
       onClose={onClose}
     >
+      {keyField}
       {setting.documentation !== null && <p class="muted">{printable(setting.documentation)}</p>}
       {isReset ? <Fallback setting={setting} /> : <ValueField setting={setting} value={text} onChange={setText} />}
       {consent.notice}

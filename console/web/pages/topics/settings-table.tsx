@@ -1,5 +1,5 @@
 import "./topics.css";
-import { Pencil, RotateCcw, SearchX } from "lucide-preact";
+import { Pencil, Plus, RotateCcw, SearchX } from "lucide-preact";
 import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
 import { printable } from "#base/printable.ts";
@@ -15,6 +15,7 @@ import { FilterInput } from "../../ui/fields.tsx";
 import { Section } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
 import { Badge } from "../../ui/values.tsx";
+import { AddSettingDialog } from "./add-setting-dialog.tsx";
 import { SettingDialog, type SettingEdit } from "./setting-dialog.tsx";
 import { SettingValue, SOURCE_LABELS } from "./setting-value.tsx";
 
@@ -58,7 +59,11 @@ function SettingRow({ setting, resource, blocked, onEdit }: ListProps & { settin
   );
 }
 
-function SettingLists({ settings, ...props }: ListProps & { settings: readonly Setting[] }): VNode {
+function SettingLists({
+  settings,
+  onAdd,
+  ...props
+}: ListProps & { settings: readonly Setting[]; onAdd: () => void }): VNode {
   const query = parameter("setting") ?? "";
   const matches = matcherFor(query);
   const own = ownSourceOf(props.resource);
@@ -73,6 +78,11 @@ function SettingLists({ settings, ...props }: ListProps & { settings: readonly S
     <div class="stack">
       <div class="row">
         <FilterInput label="Filter settings" value={query} onChange={(setting) => setParameters({ setting })} />
+        {own === "all-brokers" && (
+          <Button icon={Plus} blocked={props.blocked} onClick={onAdd}>
+            Add a setting
+          </Button>
+        )}
       </div>
       {found.length === 0 && <Empty icon={SearchX} title={query ? `No setting matches "${query}"` : "No settings"} />}
       {lists.map(
@@ -101,6 +111,7 @@ interface SettingsTableProps {
 export function SettingsTable({ resource, aside }: SettingsTableProps): VNode {
   const loaded = useCall("settings.describe", { resource }, { refreshMs: REFRESH_MS });
   const [edit, setEdit] = useState<SettingEdit | null>(null);
+  const [isAdding, setAdding] = useState(false);
   const topic = resource.kind === "topic" ? topicNamed(resource.name) : undefined;
   const blocked =
     resource.kind === "topic"
@@ -111,11 +122,25 @@ export function SettingsTable({ resource, aside }: SettingsTableProps): VNode {
       <Loaded from={loaded} rows={8}>
         {(settings) => (
           <div class={aside === undefined ? undefined : "settings-with-aside"}>
-            <SettingLists settings={settings} resource={resource} blocked={blocked} onEdit={setEdit} />
+            <SettingLists
+              settings={settings}
+              resource={resource}
+              blocked={blocked}
+              onEdit={setEdit}
+              onAdd={() => setAdding(true)}
+            />
             {aside?.(settings)}
           </div>
         )}
       </Loaded>
+      {isAdding && (
+        <AddSettingDialog
+          resource={resource}
+          settings={loaded.data ?? []}
+          onChanged={loaded.reload}
+          onClose={() => setAdding(false)}
+        />
+      )}
       {edit !== null && (
         <SettingDialog
           {...edit}

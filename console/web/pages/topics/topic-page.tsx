@@ -6,7 +6,6 @@ import { topicNameProblem } from "#contract/topic-name.ts";
 import { END_WAIT_ADVICE, advisedPartitionOf, endWaitArguments } from "#contract/wait-advice.ts";
 import type { ClusterState, TopicState } from "../../../api/cluster-state.ts";
 import { exact } from "../../../api/format.ts";
-import { missingAcl } from "../../../api/missing-acl.ts";
 import { replicationFactorOf } from "../../../api/topic-yaml.ts";
 import { cluster, hasSchemas, topicNamed } from "../../lib/cluster.ts";
 import { paths } from "../../lib/paths.ts";
@@ -14,6 +13,7 @@ import { currentSession, whyBlocked } from "../../lib/session.ts";
 import { useCall } from "../../lib/use-call.ts";
 import { Button } from "../../ui/button.tsx";
 import { CodeBlock } from "../../ui/code.tsx";
+import { DenialAdvice } from "../../ui/denial-advice.tsx";
 import { DegradedBrokers } from "../../ui/degraded-brokers.tsx";
 import { FaultToleranceNotice } from "../../ui/fault-tolerance-notice.tsx";
 import { Facts, Page, Tabs } from "../../ui/page.tsx";
@@ -30,13 +30,14 @@ import { DeleteDialog, GrowDialog } from "./topic-dialogs.tsx";
 const PARENT = { label: "Topics", href: paths.topics };
 
 function MissingTopic({ name }: { name: string }): VNode {
-  const { command } = missingAcl({ operation: "DESCRIBE", resource: "topic", name }, currentSession());
+  const acl = topicNameProblem(name) === null ? ({ operation: "DESCRIBE", resource: "topic", name } as const) : null;
+  const advice = useCall("access.explainDenial", acl).data;
   return (
     <Empty icon={SearchX} title="Topic not found">
-      {topicNameProblem(name) === null && command !== undefined && (
+      {advice !== null && advice.cause !== "none" && (
         <>
-          <p>It does not exist, or you may not describe it. An administrator can allow that with:</p>
-          <CodeBlock text={command} what="command" />
+          <p>It does not exist, or you may not describe it.</p>
+          <DenialAdvice advice={advice} />
         </>
       )}
       <Button href={paths.topics}>Show all topics</Button>
