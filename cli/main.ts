@@ -8,7 +8,7 @@ import {
   completeAdviceWith,
   exitExplained,
   exitWith,
-  explainFailuresWith,
+  explainDenialsWith,
   FAILED,
   USAGE,
   warn,
@@ -32,7 +32,7 @@ try {
   root.hook("preAction", (_, command) => {
     for (const mistake of mistakes) warn(`warning: ${mistake}`);
     applyProfile(command, process.env);
-    explainFailuresWith(async (line) => (await import("./denial.ts")).withDenialExplained(line, command));
+    explainDenialsWith(async (line) => (await import("./denial.ts")).withDenialExplained(line, command));
     return confirmIfProtected(command, process.argv.slice(2));
   });
   root.hook("preAction", async (_, command) => {

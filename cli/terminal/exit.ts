@@ -43,15 +43,18 @@ const writeLine = (text: string): void => void process.stderr.write(`tidemark: $
 
 let explanation = async (line: string): Promise<string> => withCompleteAdvice(line);
 
-/** `explain` completes the advice of a command's last line, and may ask the cluster why the command has failed. */
-export function explainFailuresWith(explain: typeof explanation): void {
+/** `explain` completes the advice of a command's last line, and may ask the cluster why it has denied a request. */
+export function explainDenialsWith(explain: typeof explanation): void {
   explanation = explain;
 }
 
 /** Ends the process as `exitWith` does, for a failure that may be a denial. */
 export async function exitExplained(error: unknown): Promise<never> {
-  if (!isTidemarkError(error)) exitWith(FAILED, error);
-  writeLine(await explanation(lineFor(error)));
+  const line = lineFor(error);
+  // Any other failure ends the process at once, before the command's pending work continues.
+  if (!isTidemarkError(error) || !line.includes("_AUTHORIZATION_FAILED")) exitWith(FAILED, error);
+  // A failed explanation must replace neither the denial nor its exit code.
+  writeLine(await explanation(line).catch(() => withCompleteAdvice(line)));
   process.exit(FAILED);
 }
 
