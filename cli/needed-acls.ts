@@ -1,3 +1,4 @@
+import { impliedBy, type Operation } from "#contract/acls.ts";
 import type { AclResource, Denial, NeededAcl } from "#contract/denial-advice.ts";
 
 /** A parsed command line. */
@@ -28,7 +29,7 @@ const onConfigs = (operation: string): Needs[] => [
   onCluster(operation),
 ];
 
-/** By pattern of command names. Each operation implies the DESCRIBE with which its command starts. */
+/** By pattern of command names. */
 const NEEDS: readonly (readonly [RegExp, ...Needs[]])[] = [
   [/^produce$/, on("topic", "WRITE")],
   [/^consume$/, on("topic", "READ"), on("group", "READ", "group")],
@@ -51,6 +52,12 @@ const NEEDS: readonly (readonly [RegExp, ...Needs[]])[] = [
   [/^backup (accept-store|pin|unpin|remove|restore-topic|resume-retention)$/, onCluster("ALTER")],
 ];
 
+/** A command first looks its resource up. The Allow of its operation covers that, but a Deny of DESCRIBE prevails. */
+function lookupsBefore(acl: NeededAcl): NeededAcl[] {
+  const isImplied = acl.operation !== "DESCRIBE" && impliedBy.DESCRIBE?.includes(acl.operation as Operation) === true;
+  return isImplied && acl.resource !== "cluster" ? [{ ...acl, operation: "DESCRIBE" }] : [];
+}
+
 /**
  * The permissions that the command may have lacked, the likeliest first. Kafka's error has only the resource's type.
  * @param topic  The topic that the error message names, if any.
@@ -62,5 +69,5 @@ export function deniedAcls(
   const [, ...needs] = NEEDS.find(([pattern]) => pattern.test(invocation.name)) ?? [];
   const ofType = needs.flatMap((need) => need(invocation)).filter((acl) => acl.resource === resource);
   const named = ofType.filter((acl) => topic === undefined || ("name" in acl && acl.name === topic));
-  return named.length > 0 ? named : [{ operation: null, resource }];
+  return named.length > 0 ? [...named, ...named.flatMap(lookupsBefore)] : [{ operation: null, resource }];
 }

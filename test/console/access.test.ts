@@ -18,6 +18,7 @@ const DENY: AclRow = {
   permission: "DENY",
 };
 const DENY_TEXT = "Deny READ on topics that start with ord for User:*";
+const ON_CLUSTER = { resourceType: "CLUSTER", resourceName: "kafka-cluster", patternType: "LITERAL" } as const;
 const ALL_BROKERS = { kind: "broker", name: "" } as const;
 
 let site: ConsoleSite;
@@ -25,11 +26,14 @@ let browser: TestBrowser;
 
 beforeAll(async () => {
   const reader = { access: [{ topics: ["orders"], groups: ["billing"], roles: ["Consumer"] }] };
-  const options = { brokers: 1, topics: { orders: { partitions: 1 } }, users: { reader, auditor: reader } };
+  const options = {
+    brokers: 1,
+    topics: { orders: { partitions: 1 } },
+    users: { reader, auditor: reader, blind: reader },
+  };
   [site, browser] = await Promise.all([ConsoleSite.start(options), TestBrowser.launch()]);
-  const onCluster = { resourceType: "CLUSTER", resourceName: "kafka-cluster", patternType: "LITERAL" } as const;
   const describes = { principal: "User:auditor", operation: "DESCRIBE", permission: "ALLOW" } as const;
-  await storeAcls(site.admin, [DENY, { ...DENY, ...onCluster, ...describes }]);
+  await storeAcls(site.admin, [DENY, { ...DENY, ...ON_CLUSTER, ...describes }]);
   await site.write("orders", [{ value: "first" }]);
 });
 afterEach(() => browser.closePages());
@@ -39,9 +43,11 @@ const button = (scope: Page | Locator, name: string): Locator => scope.getByRole
 const field = (page: Page, label: string): Locator => page.getByRole("dialog").getByLabel(label, { exact: true });
 const submit = (page: Page, label: string): Promise<void> => button(page.getByRole("dialog"), label).click();
 
+const fileOf = (user: string): string => path.join(site.folder, "secrets", `${user}-kafka`, "client.properties");
+
 /** Standard error of a command that fails with the user's credentials. */
 async function failureOf(user: string, command: string, target = ["--data", site.folder]): Promise<string> {
-  const file = path.join(site.folder, "secrets", `${user}-kafka`, "client.properties");
+  const file = fileOf(user);
   const { code, err } = await site.run([...command.split(" "), ...target, "--command-config", file], "line\n").told();
   expect({ code, lineCount: err.trim().split("\n").length, err }).toMatchObject({ code: 1, lineCount: 1 });
   return err;
@@ -64,6 +70,26 @@ test.each(["consume orders", "consume orders --group billing"])("`%s` names the 
   const line = await failureOf("auditor", command);
   expect(line).toContain(`a Deny ACL rejects this: ${DENY_TEXT}`);
   expect(line).not.toContain("acls add");
+});
+
+test("a command names a Deny of DESCRIBE, although the ACLs allow its own operation", async () => {
+  const own = { ...DENY, resourceName: "hidden", principal: "User:auditor" };
+  await storeAcls(site.admin, [
+    { ...own, permission: "ALLOW" },
+    { ...own, operation: "DESCRIBE" },
+  ]);
+  expect(await failureOf("auditor", "consume hidden")).toContain("a Deny ACL rejects this: Deny DESCRIBE on topics");
+});
+
+test("a user who may alter ACLs but not describe them adds one, and sees no Deny", async () => {
+  const own = { ...DENY, ...ON_CLUSTER, principal: "User:blind" };
+  await storeAcls(site.admin, [
+    { ...own, operation: "ALTER", permission: "ALLOW" },
+    { ...own, operation: "DESCRIBE" },
+  ]);
+  const add = ["acls", "add", "dave", "read", "--topic", "t", "--data", site.folder];
+  expect(await site.run([...add, "--command-config", fileOf("blind")]).told()).toMatchObject({ code: 0, err: "" });
+  expect(await failureOf("blind", "consume orders")).not.toContain(DENY_TEXT);
 });
 
 test("a command's advice has no credentials of the user, and removes the denial as printed", async () => {
