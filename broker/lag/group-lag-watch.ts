@@ -1,15 +1,18 @@
 import { sleep } from "#base/clock.ts";
 import type { BrokerContext } from "../context/context.ts";
-import { committedPartitions, type CommittingGroup, type GroupLag, lagsOf } from "../groups/group-lag.ts";
 import { logBoundsOf } from "../handlers/shared/log-bounds.ts";
-import { sharedPartitions, shareLagsOf, shareProgress } from "./share-group-lag.ts";
+import type { GroupLag } from "../http/group-metrics.ts";
+import { lagQueriesOf, lagsOf, type TopicPositions } from "./group-lag.ts";
+import { sharedPartitions, sharePositions, shareProgress } from "./share-group-lag.ts";
 
 /** Callers that ask again within this time get the same answer. */
 const FRESH_MS = 5000;
 /** A look takes no longer: a broker that hangs must not hold up the other metrics. */
 const LOOK_MS_MAX = 1500;
+/** While a look takes longer than this, the lags of the previous one are not reported. */
+const STALE_MS = 30_000;
 /** The lag is measured again and again: a slow leader is skipped this time. */
-const BOUNDS_QUERY = { isReadCommitted: true, timeoutMs: 1000 };
+const BOUNDS_TIMEOUT_MS = 1000;
 
 /**
  * How far the groups that this broker coordinates are behind. It asks other brokers only when somebody wants to know.
@@ -17,6 +20,7 @@ const BOUNDS_QUERY = { isReadCommitted: true, timeoutMs: 1000 };
 export class GroupLagWatch {
   readonly #broker: BrokerContext;
   #looking: Promise<void> | null = null;
+  #startedAtMs = 0;
   #lookedAtMs = Number.NEGATIVE_INFINITY;
   /** As of the last look, the greatest lag first. */
   lags: readonly GroupLag[] = [];
@@ -26,8 +30,8 @@ export class GroupLagWatch {
   }
 
   /**
-   * Resolves once `lags` is up to date, or after `LOOK_MS_MAX` with the lags of the last look. Brokers that do not
-   * answer are left out.
+   * Resolves once `lags` is up to date, or after `LOOK_MS_MAX` with the lags of the last look. The lag is
+   * unknown in the partitions of a broker that does not respond.
    */
   async look(): Promise<void> {
     const { clock } = this.#broker;
@@ -36,25 +40,29 @@ export class GroupLagWatch {
       this.#looking = null;
     });
     await Promise.race([this.#looking, sleep(clock, LOOK_MS_MAX)]);
+    if (this.#looking !== null && clock.monotonic() - this.#startedAtMs > STALE_MS) this.lags = [];
   }
 
   async #look(): Promise<void> {
+    this.#startedAtMs = this.#broker.clock.monotonic();
     const shared = [...sharedPartitions(this.#broker)];
-    const wanted = committedPartitions(this.#groups());
-    for (const { topic, partition } of shared) wanted.set(topic, (wanted.get(topic) ?? new Set()).add(partition));
-    const bounds = await logBoundsOf(this.#broker, wanted, BOUNDS_QUERY);
+    const queries = lagQueriesOf(this.#committed(), shared);
+    const bounds = await logBoundsOf(this.#broker, queries, BOUNDS_TIMEOUT_MS);
     // What was committed or finished while the ends were asked for counts too, so no lag is too great.
-    const ofShareGroups = shareLagsOf(await shareProgress(this.#broker, shared), bounds);
-    const lags = [...lagsOf(this.#groups(), bounds), ...ofShareGroups];
-    this.lags = lags.sort((a, b) => b.records - a.records);
+    const progress = await shareProgress(this.#broker, shared);
+    this.lags = lagsOf([...this.#committed(), ...sharePositions(progress, bounds)], bounds);
     this.#lookedAtMs = this.#broker.clock.monotonic();
   }
 
-  *#groups(): Generator<CommittingGroup> {
+  *#committed(): Generator<TopicPositions> {
     for (const partition of this.#broker.groups.partitions) {
-      for (const id of partition.isLoaded ? partition.ids : []) {
-        const offsets = partition.offsets(id);
-        if (offsets !== undefined) yield { id, offsets };
+      for (const group of partition.isLoaded ? partition.ids : []) {
+        const offsets = partition.offsets(group);
+        if (offsets === undefined) continue;
+        for (const topic of offsets.topics()) {
+          // The offsets of a deleted topic are removed a little later.
+          if (this.#broker.image.topicByName(topic) !== undefined) yield { group, topic, positions: offsets.of(topic) };
+        }
       }
     }
   }

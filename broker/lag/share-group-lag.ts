@@ -1,7 +1,8 @@
-import { NO_EPOCH, NO_OFFSET, type TopicId } from "#base/ids.ts";
-import type { GroupLag } from "../groups/group-lag.ts";
-import { partitionLag, type TopicBounds } from "../groups/partition-lag.ts";
+import { NO_EPOCH, type TopicId } from "#base/ids.ts";
+import { type GroupPosition, offsetsFrom } from "#protocol/lag.ts";
 import type { BrokerContext } from "../context/context.ts";
+import type { TopicBounds } from "../handlers/shared/log-bounds.ts";
+import type { TopicPositions } from "./group-lag.ts";
 
 /** One partition, as one share group reads it. */
 export interface SharedPartition {
@@ -13,8 +14,8 @@ export interface SharedPartition {
 
 /** How many records of a partition a share group has finished: all below `startOffset`, and some behind it. */
 export type ShareProgress = Omit<SharedPartition, "topicId"> & {
-  readonly startOffset: number;
-  readonly endedCount: number;
+  /** Null if the share coordinator did not return it. */
+  readonly summary: { readonly startOffset: number; readonly endedCount: number } | null;
 };
 
 /** What the share groups read that this broker coordinates. */
@@ -32,7 +33,7 @@ export function* sharedPartitions({ groups, image }: BrokerContext): Generator<S
 /** Each group is a request of its own: thousands at once would take more memory than the groups do. */
 const PARTITIONS_AT_ONCE = 500;
 
-/** Asks the share coordinators. What they do not tell is left out. */
+/** Asks the share coordinators. */
 export async function shareProgress(
   broker: BrokerContext,
   shared: readonly SharedPartition[],
@@ -50,21 +51,21 @@ async function progressOf(
 ): Promise<readonly ShareProgress[]> {
   const asks = shared.map(async ({ group, topic, topicId, partition }) => {
     const { summary } = await shareStore.summarize({ group, topicId, partition }, NO_EPOCH);
-    if (summary === null || summary.startOffset === NO_OFFSET) return [];
-    return [{ group, topic, partition, startOffset: summary.startOffset, endedCount: summary.endedCount }];
+    return { group, topic, partition, summary };
   });
-  return (await Promise.all(asks)).flat();
+  return Promise.all(asks);
 }
 
-/** The lag of each share group in each topic. Topics without a known end are left out. */
-export function shareLagsOf(progress: readonly ShareProgress[], bounds: TopicBounds): GroupLag[] {
-  const lags = new Map<string, GroupLag>();
-  for (const { group, topic, partition, startOffset, endedCount } of progress) {
+export function sharePositions(progress: readonly ShareProgress[], bounds: TopicBounds): TopicPositions[] {
+  const positionOf = ({ topic, partition, summary }: ShareProgress): GroupPosition | null => {
+    if (summary === null) return null;
+    const { startOffset: offset, endedCount } = summary;
     const log = bounds.get(topic)?.get(partition);
-    if (log === undefined) continue;
-    const name = JSON.stringify([group, topic]);
-    const records = (lags.get(name)?.records ?? 0) + partitionLag(startOffset + endedCount, log);
-    lags.set(name, { group, topic, records });
-  }
-  return [...lags.values()];
+    return { offset, lag: log === undefined ? -1 : offsetsFrom(offset + endedCount, log) };
+  };
+  return Array.from(Map.groupBy(progress, ({ group, topic }) => `${topic} ${group}`).values(), (same) => ({
+    group: same[0]!.group,
+    topic: same[0]!.topic,
+    positions: new Map(same.map((one) => [one.partition, positionOf(one)])),
+  }));
 }

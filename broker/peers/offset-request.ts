@@ -1,4 +1,4 @@
-import { type BrokerId, NO_EPOCH, type PartitionIndex } from "#base/ids.ts";
+import { type BrokerId, NO_EPOCH, NO_OFFSET, type PartitionIndex } from "#base/ids.ts";
 import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
 import type { Question } from "#protocol/question.ts";
 
@@ -29,6 +29,7 @@ export const offsetRequest = (
         partitionIndex: partition as PartitionIndex,
         currentLeaderEpoch: NO_EPOCH,
         timestamp,
+        recordsFrom: NO_OFFSET,
       })),
     })),
     timeoutMs,

@@ -37,7 +37,8 @@ class World {
   }
 
   ask(broker: BrokerId, lane = "", timeoutMs = 1000) {
-    const partitions = [{ partitionIndex: 0 as never, currentLeaderEpoch: -1 as never, timestamp: -2 }];
+    const none = -1 as never;
+    const partitions = [{ partitionIndex: 0 as never, currentLeaderEpoch: none, timestamp: -2, recordsFrom: none }];
     return this.peers.ask(broker, {
       api: listOffsets,
       version: 7,

@@ -75,6 +75,8 @@ export interface ReadOptions {
   readonly skipsRecentCrc?: boolean;
   /** The reader can send a file range, so the result may have `range`. It skips recent CRCs like `skipsRecentCrc`. */
   readonly acceptsRange?: boolean;
+  /** The broker reads for itself, so the bytes are not counted as consumer traffic. */
+  readonly isUncounted?: boolean;
   /** See ReadLimits. */
   readonly leases?: Lease[] | undefined;
   /** Consumers read below the high watermark; with read committed, below the last stable offset. */

@@ -122,7 +122,7 @@ export class ReplicaReads {
     if (chunks === null || aborted === null || beginsEmpty(chunks)) {
       return this.#readDisk(from, { endOffset, maxBytes, verify: options.skipsRecentCrc !== true, leases }, options);
     }
-    return this.#records(isLeading ? chunks : copied(chunks), aborted);
+    return this.#records(isLeading ? chunks : copied(chunks), aborted, options);
   }
 
   /** Records are returned in a promise, because they take memory of their own like those from disk. */
@@ -135,18 +135,18 @@ export class ReplicaReads {
       const read = replica.remoteTier?.read(replica, at, bounds);
       if (read?.kind !== "records") {
         // The client may skip the placeholders that precede a download, so a long run of them need not fit in memory.
-        if (placeholders.length > 0) return this.#records(placeholders);
+        if (placeholders.length > 0) return this.#records(placeholders, NONE, options);
         return read?.kind === "pending" ? this.#pending() : this.#refused(kafkaErrors.KAFKA_STORAGE_ERROR);
       }
       const chunks = withoutEmptyHead(read.chunks);
       if (chunks.length > 0) {
         const aborted = options.upTo === "stable" ? read.aborted : NONE;
-        return Promise.resolve({ ...this.#records(chunks, aborted), isRemote: true });
+        return Promise.resolve({ ...this.#records(chunks, aborted, options), isRemote: true });
       }
-      if (read.chunks.length === 0) return this.#records(placeholders);
+      if (read.chunks.length === 0) return this.#records(placeholders, NONE, options);
       placeholders = read.chunks;
       at = offsetAfter(placeholders.at(-1)!);
-      if (at >= bounds.endOffset) return this.#records(placeholders);
+      if (at >= bounds.endOffset) return this.#records(placeholders, NONE, options);
       if (at >= replica.log.localStart) return this.read(at, options);
     }
   }
@@ -181,7 +181,7 @@ export class ReplicaReads {
         // Local retention has removed the segment, perhaps with its aborted transactions.
         if (this.#isRemoteOnly(from)) return await this.read(from, options);
         // Compaction removes aborted records and their index entries, so both must be read from the same version.
-        if (!isStable || version === aborted.version) return this.#diskRecords(chunks, found);
+        if (!isStable || version === aborted.version) return this.#diskRecords(chunks, found, options);
       }
     } catch (error) {
       if (term !== this.#term) return this.#refused(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
@@ -209,14 +209,19 @@ export class ReplicaReads {
   #records(
     chunks: readonly Uint8Array[],
     aborted: readonly AbortedTransaction[] = NONE,
+    options?: ReadOptions,
   ): Extract<ReadResult, { kind: "records" }> {
     const { highWatermark, lastStableOffset, log } = this.#replica;
-    for (const chunk of chunks) this.#count(chunk.length);
+    if (options?.isUncounted !== true) for (const chunk of chunks) this.#count(chunk.length);
     return { kind: "records", chunks, aborted, highWatermark, lastStableOffset, logStart: log.logStart };
   }
 
-  #diskRecords(chunks: readonly Uint8Array[], aborted: readonly AbortedTransaction[]): ReadResult {
-    const result = this.#records(chunks, aborted);
+  #diskRecords(
+    chunks: readonly Uint8Array[],
+    aborted: readonly AbortedTransaction[],
+    options: ReadOptions,
+  ): ReadResult {
+    const result = this.#records(chunks, aborted, options);
     if (chunks.length === 0) return result;
     const offset = offsetAfter(chunks.at(-1)!);
     return Object.assign(result, { next: { offset, batchBytes: this.batchBytesAt(offset) } });

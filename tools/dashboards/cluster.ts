@@ -130,6 +130,16 @@ const lag = [
     description: "In records, for the ten highest lags. Runbook: tidemark-consumer-falls-behind.",
     lines: [{ query: `topk(10, ${groupLag})`, legend: "{{group}}: {{topic}}" }],
   }),
+  graph({
+    title: "Partitions with unknown lag",
+    description: "Their leader or share coordinator does not respond, so the group's lag omits them.",
+    lines: [
+      {
+        query: `topk(10, max by (group, topic) (tidemark_group_lag_unknown_partitions${c}))`,
+        legend: "{{group}}: {{topic}}",
+      },
+    ],
+  }),
 ];
 
 const transactions = [

@@ -98,7 +98,7 @@ function brokerMetrics(): Metrics {
   schemaCacheCounters(metrics);
   new StateMemory({ clock: nodeClock, logger: silent }, 1).addMetrics(metrics);
   addCleanerMetrics(metrics, new CleanerFigures());
-  addGroupMetrics(metrics, () => [{ group: "shop", topic: "orders", records: 1 }]);
+  addGroupMetrics(metrics, () => [{ group: "shop", topic: "orders", records: 1, unknownPartitions: 1 }]);
   addTransactionMetrics(metrics, { partitions: [], timedOutCount: 0, nowMs: () => 0 });
   const user = { name: "", verifiers: {}, owner: { namespace: "billing" } } as UserRow;
   const tenants = { security: { users: new Map([["", user]]) }, totalQuotas: { namespace: "shop", limits: [] } };

@@ -19,6 +19,7 @@ import { findLeader, type Purpose, topicByNameFor } from "../shared/leaders.ts";
 import { repeated } from "../shared/repeated.ts";
 import type { FoundOffset, HostedReplica } from "../../replication/hosted-replica.ts";
 import { hasRemoteOnlyRecords, offsetForTimestamp, offsetOfMaxTimestamp } from "../../replication/offset-lookup.ts";
+import { findRecordsEnd } from "./records-end.ts";
 
 /*
  * ListOffsets: 1–11.
@@ -32,9 +33,15 @@ import { hasRemoteOnlyRecords, offsetForTimestamp, offsetOfMaxTimestamp } from "
  * Lookups by timestamp span both tiers. Those that may need the object store run in parallel, and get REQUEST_TIMED_OUT
  * after the request's timeout (KIP-1075). If the store fails, the error is KAFKA_STORAGE_ERROR, never "no such record".
  * The last tiered offset (KIP-1005) and the earliest offset that awaits upload (KIP-1023) are −1 without tiering.
+ *
+ * On request, "latest" also says where the records end, from which the lag of groups is computed.
  */
 
-type Partition = ListOffsetsRequest["topics"][number]["partitions"][number] & { readonly readsCommitted: boolean };
+type Partition = ListOffsetsRequest["topics"][number]["partitions"][number] & {
+  readonly readsCommitted: boolean;
+  /** Whether the request may still search for the end of the records. */
+  readonly hasTime: () => boolean;
+};
 type PartitionAnswer = ListOffsetsResponse["topics"][number]["partitions"][number];
 
 /** Negative timestamps ask for a special offset. `since` is the first version that knows them. */
@@ -57,6 +64,8 @@ const READ_COMMITTED = 1;
 const REMOTE_TIMEOUT_MS = 30_000;
 /** The lookups of one request that wait for the object store at the same time. */
 const REMOTE_LOOKUPS_MAX = 16;
+/** For all partitions of a request. A quarter of a shorter timeout leaves time for the client's other requests. */
+const RECORDS_END_MS_MAX = 1000;
 
 /** A lookup that may wait for the object store, and the place of its answer. */
 interface RemoteLookup {
@@ -76,10 +85,12 @@ async function list(
   const purpose = { broker, call, operation: "DESCRIBE" } as const;
   const topics: { name: string; partitions: PartitionAnswer[] }[] = [];
   const remote: RemoteLookup[] = [];
+  const searchEndMs = broker.clock.monotonic() + Math.min(request.timeoutMs / 4, RECORDS_END_MS_MAX);
+  const hasTime = (): boolean => broker.clock.monotonic() < searchEndMs;
   for (const { name, partitions } of request.topics) {
     const answers: PartitionAnswer[] = [];
     for (const asked of partitions) {
-      const partition = { ...asked, readsCommitted };
+      const partition = { ...asked, readsCommitted, hasTime };
       const { partitionIndex } = partition;
       if (twice.get(name)!.has(partitionIndex)) answers.push(refusal(partitionIndex, kafkaErrors.INVALID_REQUEST));
       else if (!mayWaitForStore(broker, name, partition)) answers.push(await listOne(purpose, name, partition));
@@ -167,8 +178,12 @@ async function find(replica: HostedReplica, partition: Partition, version: numbe
     return notAvailable(partitionIndex, version);
   }
   switch (timestamp) {
-    case special.latest.timestamp:
-      return success(partitionIndex, at(end(), replica.leaderEpoch));
+    case special.latest.timestamp: {
+      const latest = success(partitionIndex, at(end(), replica.leaderEpoch));
+      const { recordsFrom: from, hasTime } = partition;
+      if (from < 0) return latest;
+      return { ...latest, recordsEnd: await findRecordsEnd(replica, { readsCommitted, from, hasTime }) };
+    }
     case special.earliest.timestamp:
       return success(partitionIndex, withEpoch(replica, log.logStart));
     case special.earliestLocal.timestamp:

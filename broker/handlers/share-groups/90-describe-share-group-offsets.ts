@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type LeaderEpoch, NO_EPOCH, NO_OFFSET, NO_TOPIC_ID, type PartitionIndex } from "#base/ids.ts";
 import type { TopicRow } from "#contract/rows.ts";
-import { partitionLag, type TopicBounds } from "../../groups/partition-lag.ts";
+import { offsetsFrom } from "#protocol/lag.ts";
 import { NOTHING_KEPT } from "../../groups/share/membership/kept-partitions.ts";
 import type { KeptPartitions } from "../../groups/share/membership/share-group-changes.ts";
 import {
@@ -13,17 +13,17 @@ import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "../groups/group-calls.ts";
 import { type Call, handler } from "../handler.ts";
 import type { Purpose } from "../shared/leaders.ts";
-import { logBoundsOf } from "../shared/log-bounds.ts";
+import { logBoundsOf, type TopicBounds } from "../shared/log-bounds.ts";
 
 /*
  * DescribeShareGroupOffsets: 0–1, at the groups' coordinator, which asks the share coordinators.
  *
  * Behaviour: below the start offset every record has ended. −1: the group has not begun there, or does not exist. The
- * lag counts neither finished nor deleted records; −1 when it is not known. A group, topic or partition that is named
- * more than once is told once.
+ * lag is Kafka's: the offsets up to the high watermark that are neither finished nor deleted; −1 when it is not known.
+ * A group, topic or partition that is named more than once is told once.
  */
 
-const BOUNDS_QUERY = { isReadCommitted: false, timeoutMs: 5000 };
+const BOUNDS_TIMEOUT_MS = 5000;
 
 type Asked = DescribeShareGroupOffsetsRequest["groups"][number];
 type Group = DescribeShareGroupOffsetsResponse["groups"][number];
@@ -93,7 +93,8 @@ async function describeTopic(
   });
   if (!call.may("DESCRIBE", "TOPIC", topicName)) return all(kafkaErrors.TOPIC_AUTHORIZATION_FAILED);
   if (topic === undefined) return all(kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION);
-  const bounds = await logBoundsOf(broker, new Map([[topicName, partitions]]), BOUNDS_QUERY);
+  const queries = partitions.map((partition) => ({ topic: topicName, partition, from: -1 }));
+  const bounds = await logBoundsOf(broker, queries, BOUNDS_TIMEOUT_MS);
   const told = partitions.map((partition) => describePartition(broker, group, { topic, partition, bounds }));
   return { topicName, topicId: topic.topicId, partitions: await Promise.all(told) };
 }
@@ -115,7 +116,7 @@ async function describePartition(
   const { startOffset, leaderEpoch, endedCount } = asked.summary;
   if (startOffset === NO_OFFSET) return { partitionIndex: partition, ...NOT_BEGUN };
   const log = bounds.get(name)?.get(partition);
-  const lag = log === undefined ? -1 : partitionLag(startOffset + endedCount, log);
+  const lag = log === undefined ? -1 : offsetsFrom(startOffset + endedCount, log);
   return { partitionIndex: partition, startOffset, leaderEpoch, lag, errorCode: 0 };
 }
 

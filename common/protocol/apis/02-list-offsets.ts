@@ -30,6 +30,8 @@ const request = {
       currentLeaderEpoch: leaderEpoch.since(4).default(-1).ignorable(),
       /** Milliseconds since 1970, or -1 latest, -2 earliest, -3 greatest timestamp, -4 and lower: tiers. */
       timestamp: int64,
+      /** Tidemark's own tag. With the latest offset, it asks for `recordsEnd`; the search stops at this offset. */
+      recordsFrom: offset.since(6).default(-1).tagged(10_000).ignorable(),
     }),
   }),
   timeoutMs: int32.since(10).ignorable(),
@@ -45,6 +47,8 @@ const response = {
       timestamp: timestampMs.default(-1),
       offset: offset.default(-1),
       leaderEpoch: leaderEpoch.since(4).default(-1),
+      /** Tidemark's own tag: only markers, aborted batches and empty batches lie between this offset and `offset`. */
+      recordsEnd: offset.since(6).default(-1).tagged(10_000).ignorable(),
     }),
   }),
 };

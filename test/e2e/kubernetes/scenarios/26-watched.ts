@@ -36,7 +36,7 @@ const ABSENT = Object.values({
     "controller_broker_affected_partitions",
   ],
   controllerThread: ["controller_heap_"],
-  consumerGroup: ["group_lag_records"],
+  consumerGroup: ["group_lag_records", "group_lag_unknown_partitions"],
   tenant: ["tenant_", "controller_tenant_"],
   blockedDeadLetters: ["share_waiting_dead_letters"],
 }).flat();

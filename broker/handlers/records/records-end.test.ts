@@ -1,0 +1,54 @@
+import { beforeEach, expect, jest, test } from "@jest/globals";
+import type { LeaderEpoch } from "#base/ids.ts";
+import { buildBatch } from "#protocol/records/record-batch-builder.ts";
+import type { FakeReplica } from "../../testing/fake-replica.ts";
+import { TestBroker } from "../../testing/test-broker.ts";
+import { findRecordsEnd } from "./records-end.ts";
+
+let replica: FakeReplica;
+
+beforeEach(() => {
+  replica = new TestBroker().addTopic({ name: "t", id: 1 })[0]!;
+});
+
+function append({ records = 0, markers = 0 }): void {
+  if (records > 0) replica.append(buildBatch(Array.from({ length: records }, () => ({ value: "x", timestamp: 1 }))));
+  const end = { producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, isCommit: true };
+  for (let count = 0; count < markers; count++) replica.appendEnd(end, { nowMs: 0 });
+  replica.commit();
+}
+
+async function search({ from = 0, steps = Number.POSITIVE_INFINITY } = {}): Promise<{ end: number; reads: number }> {
+  const read = jest.spyOn(replica, "read");
+  let stepsLeft = steps;
+  const end = await findRecordsEnd(replica, { readsCommitted: true, from, hasTime: () => stepsLeft-- > 0 });
+  const reads = read.mock.calls.length;
+  read.mockRestore();
+  return { end, reads };
+}
+
+test("the records end before the markers, and only new batches are read again within a leader epoch", async () => {
+  append({ records: 3, markers: 30 });
+  expect(await search()).toMatchObject({ end: 3 });
+  expect(await search()).toEqual({ end: 3, reads: 0 });
+  append({ markers: 1 });
+  expect(await search()).toEqual({ end: 3, reads: 1 });
+  append({ records: 2 });
+  expect(await search()).toEqual({ end: 36, reads: 1 });
+  replica.leaderEpoch = (replica.leaderEpoch + 1) as LeaderEpoch;
+  expect(await search()).toEqual({ end: 36, reads: 1 });
+});
+
+test("nothing is read below the lowest position", async () => {
+  append({ records: 3, markers: 30 });
+  expect(await search({ from: 33 })).toEqual({ end: 33, reads: 0 });
+  expect(await search({ from: 30 })).toMatchObject({ end: 30 });
+  expect(await search()).toMatchObject({ end: 3 });
+});
+
+test("a search without time omits no record, and the next one continues it", async () => {
+  append({ records: 3, markers: 2 });
+  const ends: number[] = [];
+  for (const steps of [0, 1, 1, 1]) ends.push((await search({ steps })).end);
+  expect(ends).toEqual([5, 4, 3, 3]);
+});
