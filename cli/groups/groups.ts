@@ -1,16 +1,15 @@
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { withAdmin } from "../client/with-admin.ts";
-import type { Committed } from "../../client/group-offsets.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../../client/topic-partition.ts";
 import { endWithReader, warn } from "../terminal/exit.ts";
 import { type Output, print, printLine } from "../terminal/table.ts";
 import { GroupAdmin, type GroupView, hasMembers, noSuchGroup } from "../../client/admin/group-admin.ts";
-import { knownOffsets, unknownOffsetLines } from "../../client/admin/known-offsets.ts";
+import { knownBounds, partitionNames, unknownOffsetLines } from "../../client/admin/known-offsets.ts";
 import { kafkaErrorIn } from "../../client/errors.ts";
 import { partitionsToReset, planReset } from "../../client/admin/offset-reset.ts";
-import { partitionLag } from "../../client/admin/partition-lag.ts";
+import { lagAt, lagQueries } from "../../client/admin/lag.ts";
 import { resetTarget } from "./reset-target.ts";
 import { resetWarnings } from "./reset-warnings.ts";
 
@@ -55,16 +54,18 @@ export async function showGroup(id: string, options: GroupOptions): Promise<void
     const admin = new GroupAdmin(client);
     const group = await admin.describe(id);
     const unknown: string[] = [];
-    const committed = await admin.committed(id, group?.kind ?? "classic").catch((error: unknown) => {
+    const positions = await admin.positions(id, group?.kind ?? "classic").catch((error: unknown) => {
       if (group === null || !isTidemarkError(error) || kafkaErrorIn(error)?.isRetriable !== true) throw error;
       unknown.push(`the committed offsets are unknown: ${error.message}`);
-      return [];
+      return { offsets: [], unknown: [] };
     });
+    const committed = positions.offsets;
     if (group === null && committed.length === 0) throw noSuchGroup(id);
-    const places = placesOf(group, committed);
-    const bounds = await knownOffsets(client, places);
-    unknown.push(...unknownOffsetLines(bounds.values()));
-    const offsets = new Map(committed.map((one) => [topicPartitionKey(one), one.offset]));
+    const places = placesOf(group, [...committed, ...positions.unknown]);
+    const logs = await knownBounds(client, lagQueries(places, committed));
+    unknown.push(...unknownOffsetLines([...positions.unknown, ...logs.values()]));
+    const boundsOf = (place: TopicPartition) => logs.get(topicPartitionKey(place))?.bounds;
+    const offsets = new Map(committed.map((one) => [topicPartitionKey(one), one]));
     // Several members of a share group may read a partition.
     const owners = Map.groupBy(
       (group?.members ?? []).flatMap(({ id: owner, partitions: owned }) => owned.map((place) => ({ owner, place }))),
@@ -72,16 +73,20 @@ export async function showGroup(id: string, options: GroupOptions): Promise<void
     );
     const partitions = places.map((place): PartitionView => {
       const offset = offsets.get(topicPartitionKey(place));
-      const { beginning = null, end = null } = bounds.get(topicPartitionKey(place)) ?? {};
-      const isKnown = offset !== undefined && beginning !== null && end !== null;
-      const lag = isKnown ? partitionLag(offset, { beginning, end }) : null;
+      const bounds = boundsOf(place);
       const member =
         owners
           .get(topicPartitionKey(place))
           ?.map(({ owner }) => owner)
           .join() ?? null;
-      const text = (value: bigint | null | undefined): string | null => value?.toString() ?? null;
-      return { ...place, committed: text(offset), end: text(end), lag: text(lag), member };
+      const text = (value: bigint | number | null | undefined): string | null => value?.toString() ?? null;
+      return {
+        ...place,
+        committed: text(offset?.offset),
+        end: text(bounds?.end),
+        lag: text(lagAt(offset, bounds)),
+        member,
+      };
     });
     const { kind = "classic", state = "Empty", members = [] } = group ?? {};
     const json = { group: id, state, kind, members, partitions };
@@ -96,11 +101,18 @@ export async function showGroup(id: string, options: GroupOptions): Promise<void
       json,
       rows: [["TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "MEMBER"], ...rows],
     });
+    const held = committed.filter((one) => {
+      const bounds = boundsOf(one);
+      return bounds && one.offset <= bounds.stable && bounds.stable < bounds.end;
+    });
+    if (held.length > 0 && options.output === "table") {
+      warn(`the lag ends at an open transaction in ${partitionNames(held)}; see \`tidemark transactions list --open\``);
+    }
     if (unknown.length > 0) throw new TidemarkError("PEER_UNREACHABLE", `group ${id}: ${unknown.join("; ")}`);
   });
 }
 
-function placesOf(group: GroupView | null, committed: readonly Committed[]): TopicPartition[] {
+function placesOf(group: GroupView | null, committed: readonly TopicPartition[]): TopicPartition[] {
   const owned = group?.members.flatMap(({ partitions }) => partitions) ?? [];
   const all = [...committed, ...owned].map(({ topic, partition }) => ({ topic, partition }));
   const places = new Map(all.map((place) => [topicPartitionKey(place), place]));

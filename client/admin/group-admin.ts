@@ -66,6 +66,15 @@ export interface GroupOffset extends Committed {
   readonly lag?: number;
 }
 
+/** `cause` says why the offset could not be read. */
+type ReadOffset = GroupOffset & { readonly cause?: string };
+
+export interface GroupPositions {
+  readonly offsets: GroupOffset[];
+  /** The partitions of a share group whose start offsets its share coordinators did not return. */
+  readonly unknown: (TopicPartition & { readonly cause: string })[];
+}
+
 const RETRY_BUDGET_MS = 10_000;
 const MOVING: ReadonlySet<number> = new Set([
   kafkaErrors.COORDINATOR_LOAD_IN_PROGRESS,
@@ -171,11 +180,17 @@ export class GroupAdmin {
 
   /** A group's committed offsets. For a share group, the start offsets of its share partitions. */
   async committed(id: string, kind: GroupKind): Promise<GroupOffset[]> {
-    const offsets = kind === "share" ? await this.#shareOffsets(id) : await this.#consumerOffsets(id);
-    return offsets.filter(({ offset }) => offset >= 0n).sort(byTopicAndNumber);
+    return (await this.positions(id, kind)).offsets;
   }
 
-  async #shareOffsets(id: string): Promise<readonly GroupOffset[]> {
+  async positions(id: string, kind: GroupKind): Promise<GroupPositions> {
+    const all: readonly ReadOffset[] =
+      kind === "share" ? await this.#shareOffsets(id) : await this.#consumerOffsets(id);
+    const unknown = all.flatMap(({ topic, partition, cause }) => (cause ? [{ topic, partition, cause }] : []));
+    return { offsets: all.filter(({ offset }) => offset >= 0n).sort(byTopicAndNumber), unknown };
+  }
+
+  async #shareOffsets(id: string): Promise<readonly ReadOffset[]> {
     const request = { groups: [{ groupId: id, topics: null }] };
     const group = await this.#atCoordinator(
       id,
@@ -183,7 +198,8 @@ export class GroupAdmin {
     );
     if (isGone(id, group.errorCode)) return [];
     return group.topics.flatMap(({ topicName: topic, partitions }) =>
-      partitions.map(({ partitionIndex: partition, startOffset, lag }) => {
+      partitions.map(({ partitionIndex: partition, startOffset, lag, errorCode }) => {
+        if (errorCode !== 0) return { topic, partition, offset: -1n, cause: new KafkaError(errorCode).description };
         return { topic, partition, offset: BigInt(startOffset), ...(lag < 0 ? {} : { lag }) };
       }),
     );

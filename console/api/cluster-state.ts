@@ -16,6 +16,8 @@ export interface BrokerState {
   readonly sinceMs: number | null;
   /** Of its replicas of the visible topics, each with the size that it has on its leader. */
   readonly sizeBytes: number | null;
+  /** Some sizes are not known, so `sizeBytes` is a minimum, or null. */
+  readonly isSizePartial?: boolean;
 }
 
 /**
@@ -57,6 +59,8 @@ export interface TopicState {
   /** About: the sum of end offsets minus start offsets. */
   readonly records: number | null;
   readonly recordsPerSecond: number | null;
+  /** Some partitions have no rate, so `recordsPerSecond` is a minimum, or null. */
+  readonly isRatePartial?: boolean;
   /** On the disk of one replica of each partition. */
   readonly sizeBytes: number | null;
   /** Names the brokers that the offline partitions wait for, and why. */
@@ -80,11 +84,15 @@ export interface GroupState {
   readonly state: string;
   /** The visible topics for which the group has offsets. */
   readonly topics: readonly string[] | null;
-  /** About: offsets of transaction markers and compacted records count too. */
+  /** As common/protocol/lag.ts defines it. */
   readonly lagRecords: number | null;
+  /** The lag of some partitions is not known, so `lagRecords` is a minimum, or null. */
+  readonly isLagPartial?: boolean;
   /** The change of `lagRecords` per second, over the last half minute. */
   readonly lagTrend: number | null;
 }
+
+export type SampleFigure = "recordsPerSecond" | "sizeBytes" | "greatestLagRecords";
 
 /** Totals over the visible topics and groups. */
 export interface Sample {
@@ -93,6 +101,8 @@ export interface Sample {
   readonly recordsPerSecond: number | null;
   readonly sizeBytes: number | null;
   readonly greatestLagRecords: number | null;
+  /** The figures that have unknown parts, and so are a minimum. Absent if there are none. */
+  readonly partial?: readonly SampleFigure[];
 }
 
 /** One cause, and what it did to the visible partitions. */

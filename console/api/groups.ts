@@ -21,16 +21,18 @@ export type PartitionCondition =
   /** The committed offset is below the log start offset, or above the end offset. */
   | "out-of-range"
   | "uncommitted"
-  /** The partition has no leader, or its leader does not respond. */
+  /** The partition has no leader, or its leader or share coordinator does not respond. */
   | "unavailable";
 
 export interface GroupPartition extends Place {
   readonly condition: PartitionCondition;
   /** For a share group, the start offset of the share partition. */
   readonly committed: string | null;
+  /** The share coordinator did not return the start offset. */
+  readonly isOffsetUnknown?: true;
   readonly start: string | null;
   readonly end: string | null;
-  /** About: every offset counts, even that of a transaction marker. 0 if the condition is `markers-only`. */
+  /** As common/protocol/lag.ts defines it. 0 if the condition is `markers-only`. */
   readonly lagRecords: number | null;
   /** The first record that the group has not consumed. The timestamp is from the header of its batch. */
   readonly next: { readonly offset: string; readonly timestampMs: number | null } | null;
@@ -68,6 +70,8 @@ export interface GroupSummary {
   readonly cause: LagCause;
   readonly memberCount: number;
   readonly lagRecords: number | null;
+  /** The lag of some partitions is not known, so `lagRecords` is a minimum, or null. */
+  readonly isLagPartial: boolean;
   /** The age of the oldest next record, among the partitions for which it is known. */
   readonly lagMs: number | null;
 }

@@ -1,3 +1,4 @@
+import { sumOf } from "#base/partial-sum.ts";
 import { counted, countText, durationText, exact } from "./format.ts";
 import type { GroupDetail, GroupPartition, Place } from "./groups.ts";
 
@@ -25,6 +26,15 @@ export const placeText = ({ topic, partition }: Place): string => `${topic}-${pa
 export const aboutRecords = (count: number): string =>
   count === 1 ? "1 record" : `about ${exact(Number(count.toPrecision(3)))} records`;
 
+/** The lag in the partitions that have a committed offset. Null if there are none. */
+export function totalLag(partitions: readonly GroupPartition[]): Pick<GroupDetail, "lagRecords" | "isLagPartial"> {
+  const lags = partitions
+    .filter((one) => one.committed !== null || one.isOffsetUnknown)
+    .map(({ lagRecords }) => lagRecords);
+  const { value, isPartial } = sumOf(lags);
+  return { lagRecords: lags.length === 0 ? null : value, isLagPartial: isPartial };
+}
+
 /** A change of less than one record, or of less than 1 % of the lag, is steady. */
 export function directionOf(
   trend: number | null,
@@ -35,8 +45,10 @@ export function directionOf(
   return trend > 0 ? "growing" : "shrinking";
 }
 
-const behind = ({ lagRecords, lagMs }: GroupDetail): string =>
-  `${aboutRecords(lagRecords ?? 0)}${lagMs === null || lagMs < 1000 ? "" : ` and ${durationText(lagMs)}`} behind`;
+function behind({ lagRecords, isLagPartial, lagMs }: GroupDetail): string {
+  const records = isLagPartial ? `at least ${counted(lagRecords ?? 0, "record")}` : aboutRecords(lagRecords ?? 0);
+  return `${records}${lagMs === null || lagMs < 1000 ? "" : ` and ${durationText(lagMs)}`} behind`;
+}
 
 const explanation = (tone: LagExplanation["tone"], sentence: string, advice: string | null = null): LagExplanation => ({
   tone,
@@ -123,7 +135,8 @@ function explainPartition(group: GroupDetail, { timeText }: Context): LagExplana
     );
   }
   if (group.cause === "unavailable") {
-    return explanation("bad", `${name} has no leader that responds, so it cannot be consumed${others}.`);
+    const missing = partition.isOffsetUnknown ? "share coordinator" : "leader";
+    return explanation("bad", `${name} has no ${missing} that responds, so it cannot be consumed${others}.`);
   }
   return explanation(
     "warning",

@@ -27,8 +27,9 @@ export interface PartitionDetail {
 /** The position of one group on one topic. */
 export interface TopicLag {
   readonly id: string;
-  /** Null if the group's offsets or a partition's end offset could not be read. */
   readonly lagRecords: number | null;
+  /** The lag of some partitions is not known, so `lagRecords` is a minimum, or null. */
+  readonly isLagPartial: boolean;
   /** Why the offsets could not be read. */
   readonly failure: string | null;
 }

@@ -2,12 +2,13 @@ import { isTidemarkError } from "#base/errors.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { configsOf } from "../../../client/admin/config-requests.ts";
-import { GroupAdmin, type GroupOffset, type GroupView } from "../../../client/admin/group-admin.ts";
+import { GroupAdmin, type GroupPositions, type GroupView } from "../../../client/admin/group-admin.ts";
 import { ownerOf } from "../../../client/admin/hanging-transactions.ts";
-import { partitionLag } from "../../../client/admin/partition-lag.ts";
+import { lagAt, lagQueries } from "../../../client/admin/lag.ts";
 import { TransactionAdmin } from "../../../client/admin/transaction-admin.ts";
 import { byTopic, byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../../../client/topic-partition.ts";
 import type { GroupDetail, GroupPartition, GroupSummary, GroupType } from "../../api/groups.ts";
+import { totalLag } from "../../api/lag-explanation.ts";
 import { isProblemError, ProblemError } from "../../api/problem.ts";
 import { needing } from "../authorization.ts";
 import type { Viewer } from "../route.ts";
@@ -76,8 +77,8 @@ class GroupInspector {
       if (signal.aborted) return [];
       const found = await this.#inspect(id, { type, budget: ROW_BUDGET }).catch(nullIfExpected);
       if (found === null) return [];
-      const { cause, memberCount, lagRecords, lagMs } = found.detail;
-      return [{ id, cause, memberCount, lagRecords, lagMs }];
+      const { cause, memberCount, lagRecords, isLagPartial, lagMs } = found.detail;
+      return [{ id, cause, memberCount, lagRecords, isLagPartial, lagMs }];
     };
     return (await Promise.all(groups.map((group) => this.#rows.pass(() => summarize(group))))).flat();
   }
@@ -112,8 +113,8 @@ class GroupInspector {
     const { progress, lock } = this.#track(id, group.kind);
     return lock.pass(async () => {
       // Before the end offsets: a later commit would appear to be out of range.
-      const offsets = await this.groups.committed(id, group.kind);
-      return inspect(this.#viewer, { id, group, offsets, progress, budget });
+      const positions = await this.groups.positions(id, group.kind);
+      return inspect(this.#viewer, { id, group, ...positions, progress, budget });
     });
   }
 
@@ -141,22 +142,21 @@ function nullIfExpected(error: unknown): null {
   throw error;
 }
 
-interface Inspection {
+interface Inspection extends GroupPositions {
   readonly id: string;
   readonly group: GroupView;
-  readonly offsets: readonly GroupOffset[];
   readonly progress: GroupProgress;
   readonly budget: ScanBudget;
 }
 
 async function inspect({ admin }: Viewer, inspection: Inspection) {
-  const { id, group, offsets, progress, budget } = inspection;
-  const named = [...offsets, ...group.members.flatMap(({ partitions }) => partitions)];
+  const { id, group, offsets, unknown, progress, budget } = inspection;
+  const named = [...offsets, ...unknown, ...group.members.flatMap(({ partitions }) => partitions)];
   const { topics } = await describeTopics(admin, [...byTopic(named).keys()]);
   // A classic group's assignments may name topics that the viewer must not see.
   const visible = named.filter(({ topic, partition }) => topics.get(topic)?.leaders.has(partition));
   const places = [...new Map(visible.map((place) => [topicPartitionKey(place), place])).values()];
-  const logs = await partitionLogs(admin, topics, places);
+  const logs = await partitionLogs(admin, topics, lagQueries(places, offsets));
   const atMs = Date.now();
   const committed = new Map(offsets.map((one) => [topicPartitionKey(one), Number(one.offset)]));
   progress.observe({ atMs, committed, hasMembers: group.members.length > 0, isStable: group.state === "Stable" });
@@ -183,18 +183,18 @@ async function inspect({ admin }: Viewer, inspection: Inspection) {
     mayReset: allows(authorizedOperations, "READ"),
     mayDelete: allows(authorizedOperations, "DELETE"),
   };
-  return { detail, logs, topics, committed };
+  return { detail, logs, topics, positioned: new Set([...offsets, ...unknown].map(topicPartitionKey)) };
 }
 
 /** Includes the partitions that no member owns, which the group's lag and its list of partitions omit. */
 async function uncommittedOf(
   { admin }: Viewer,
-  { topics, committed }: Awaited<ReturnType<typeof inspect>>,
+  { topics, positioned }: Awaited<ReturnType<typeof inspect>>,
 ): Promise<GroupDetail["uncommitted"]> {
   const places = [...topics]
     .flatMap(([topic, { leaders }]) => [...leaders.keys()].map((partition) => ({ topic, partition })))
-    .filter((place) => !committed.has(topicPartitionKey(place)));
-  const logs = await partitionLogs(admin, topics, places);
+    .filter((place) => !positioned.has(topicPartitionKey(place)));
+  const logs = await partitionLogs(admin, topics, lagQueries(places, []));
   return {
     partitionCount: places.length,
     records: logs.values().reduce((sum, { start, end }) => sum + end - start, 0),
@@ -207,7 +207,9 @@ interface Logs {
   readonly scans: ReadonlyMap<string, PartitionScan>;
 }
 
-function partitionsOf({ group, offsets, progress }: Inspection, { places, logs, scans }: Logs): GroupPartition[] {
+function partitionsOf(inspection: Inspection, { places, logs, scans }: Logs): GroupPartition[] {
+  const { group, offsets, progress } = inspection;
+  const unknown = new Set(inspection.unknown.map(topicPartitionKey));
   const committedOffsets = new Map(offsets.map((one) => [topicPartitionKey(one), one]));
   const assignments = group.members.flatMap(({ partitions }, member) => partitions.map((place) => ({ place, member })));
   const owners = Map.groupBy(assignments, ({ place }) => topicPartitionKey(place));
@@ -218,8 +220,9 @@ function partitionsOf({ group, offsets, progress }: Inspection, { places, logs, 
     const [start, end] = log === undefined ? [null, null] : [String(log.start), String(log.end)];
     const known = { topic, partition, members, start, end, committed: committed?.offset.toString() ?? null };
     if (committed === undefined || log === undefined || scan === undefined) {
-      const condition = log === undefined ? "unavailable" : "uncommitted";
-      return { ...known, condition, lagRecords: null, next: null, wait: null };
+      const condition = log === undefined || unknown.has(key) ? "unavailable" : "uncommitted";
+      const state = unknown.has(key) && { isOffsetUnknown: true as const };
+      return { ...known, ...state, condition, lagRecords: null, next: null, wait: null };
     }
     const assessed = progress.assess(key, {
       log,
@@ -227,20 +230,25 @@ function partitionsOf({ group, offsets, progress }: Inspection, { places, logs, 
       isAssigned: members.length > 0,
       isShared: group.kind === "share",
     });
-    const bounds = { beginning: BigInt(log.start), end: BigInt(log.end) };
-    const lag = committed.lag ?? Number(partitionLag(committed.offset, bounds));
+    // Apache Kafka does not report where the records end, but the scan may have found that none is left.
+    const lagRecords = assessed.condition === "markers-only" ? 0 : lagAt(committed, log);
+    if (lagRecords === 0 && (assessed.condition === "lagging" || assessed.condition === "stuck")) {
+      return { ...known, condition: "caught-up", lagRecords, next: null, wait: null };
+    }
     const next = scan.isFound ? { offset: String(scan.offset), timestampMs: scan.timestampMs } : null;
-    return { ...known, ...assessed, lagRecords: assessed.condition === "markers-only" ? 0 : lag, next };
+    return { ...known, ...assessed, lagRecords, next };
   });
 }
 
-function totalsOf(partitions: readonly GroupPartition[], atMs: number): Pick<GroupDetail, "lagRecords" | "lagMs"> {
-  let lagRecords: number | null = null;
+function totalsOf(
+  partitions: readonly GroupPartition[],
+  atMs: number,
+): Pick<GroupDetail, "lagRecords" | "isLagPartial" | "lagMs"> {
   let lagMs: number | null = null;
-  for (const one of partitions) {
-    if (one.lagRecords !== null) lagRecords = (lagRecords ?? 0) + one.lagRecords;
-    const timestampMs = one.next?.timestampMs ?? null;
-    if (timestampMs !== null) lagMs = Math.max(lagMs ?? 0, atMs - timestampMs);
+  for (const { next, lagRecords } of partitions) {
+    const timestampMs = next?.timestampMs ?? null;
+    if (timestampMs !== null && lagRecords !== 0) lagMs = Math.max(lagMs ?? 0, atMs - timestampMs);
   }
-  return { lagRecords, lagMs: lagRecords === 0 ? 0 : lagMs };
+  const lag = totalLag(partitions);
+  return { ...lag, lagMs: lag.lagRecords === 0 ? 0 : lagMs };
 }

@@ -22,7 +22,15 @@ type Fields = Partial<GroupDetail> & { hasStandaloneConsumers?: boolean; trend?:
 function sentenceOf(partitions: readonly GroupPartition[], { trend, ...fields }: Fields = {}): string {
   const group = {
     ...{ id: "billing", type: "classic" as const, state: "Stable", protocolType: "consumer", assignor: "range" },
-    ...{ atMs: 125_000, lagRecords: 12_390, lagMs: 120_000, memberCount: 1, members: [], partitions },
+    ...{
+      atMs: 125_000,
+      lagRecords: 12_390,
+      isLagPartial: false,
+      lagMs: 120_000,
+      memberCount: 1,
+      members: [],
+      partitions,
+    },
     ...{ blocker: null, unreadableTopic: null, mayReset: true, mayDelete: true, hasStandaloneConsumers: false },
     uncommitted: { partitionCount: 0, records: 0 },
     deadLetterTopic: null,

@@ -3,10 +3,10 @@ import { isTidemarkError } from "#base/errors.ts";
 import { type Operation, operations } from "#contract/acls.ts";
 import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
 import { metadata } from "#protocol/apis/03-metadata.ts";
+import { type LagBounds, type LagQuery, type ListOffsets, readLagBounds } from "#protocol/lag.ts";
 import type { AdminClient } from "../../../client/admin/admin-client.ts";
 import type { Address } from "../../../client/network/dial.ts";
-import { EARLIEST, LATEST } from "../../../client/topic-metadata.ts";
-import { byTopic, type TopicPartition, topicPartitionKey } from "../../../client/topic-partition.ts";
+import { type TopicPartition, topicPartitionKey } from "../../../client/topic-partition.ts";
 
 export interface VisibleTopic {
   readonly id: string;
@@ -15,17 +15,14 @@ export interface VisibleTopic {
   readonly leaders: ReadonlyMap<number, Address | null>;
 }
 
-export interface LogOffsets {
-  readonly start: number;
-  /** The last stable offset. */
-  readonly stable: number;
-  readonly end: number;
-}
+export type LogOffsets = Pick<LagBounds, "start" | "stable" | "end">;
 
-export interface PartitionLog extends TopicPartition, LogOffsets {
+export interface PartitionLog extends TopicPartition, LagBounds {
   readonly topicId: string;
   readonly leader: Address;
 }
+
+const TIMEOUT_MS = 5000;
 
 /** Whether a bit field of authorized operations (KIP-430) has the operation. True if the broker sent none. */
 export const allows = (bits: number, operation: Operation): boolean =>
@@ -60,47 +57,21 @@ export async function describeTopics(
 export async function partitionLogs(
   admin: AdminClient,
   topics: ReadonlyMap<string, VisibleTopic>,
-  places: readonly TopicPartition[],
+  places: readonly LagQuery[],
 ): Promise<Map<string, PartitionLog>> {
   const logs = new Map<string, PartitionLog>();
   const byLeader = Map.groupBy(places, ({ topic, partition }) => topics.get(topic)?.leaders.get(partition) ?? null);
-  const askLeader = async (leader: Address, led: readonly TopicPartition[]): Promise<void> => {
-    // A connection's requests are handled in order, so no offset is above the end.
-    const [starts, stables, ends] = await Promise.all([
-      offsetsOf(admin, leader, { led, timestamp: EARLIEST, isolationLevel: 0 }),
-      offsetsOf(admin, leader, { led, timestamp: LATEST, isolationLevel: 1 }),
-      offsetsOf(admin, leader, { led, timestamp: LATEST, isolationLevel: 0 }),
-    ]);
-    for (const { topic, partition } of led) {
-      const key = topicPartitionKey({ topic, partition });
-      const [start, stable, end] = [starts.get(key), stables.get(key), ends.get(key)];
-      if (start === undefined || stable === undefined || end === undefined) continue;
-      logs.set(key, { topic, partition, topicId: topics.get(topic)!.id, leader, start, stable, end });
+  const askLeader = async (leader: Address, led: readonly LagQuery[]): Promise<void> => {
+    const list: ListOffsets = (request) =>
+      admin.call((kafka) => kafka.send(leader, listOffsets, request)).catch(nullIfUnreachable);
+    for (const [index, bounds] of (await readLagBounds(list, led, TIMEOUT_MS)).entries()) {
+      if (typeof bounds === "number") continue;
+      const { topic, partition } = led[index]!;
+      logs.set(topicPartitionKey(led[index]!), { topic, partition, topicId: topics.get(topic)!.id, leader, ...bounds });
     }
   };
   await Promise.all([...byLeader].flatMap(([leader, led]) => (leader === null ? [] : [askLeader(leader, led)])));
   return logs;
-}
-
-async function offsetsOf(
-  admin: AdminClient,
-  leader: Address,
-  query: { readonly led: readonly TopicPartition[]; readonly timestamp: bigint; readonly isolationLevel: number },
-): Promise<Map<string, number>> {
-  const timestamp = Number(query.timestamp);
-  const topics = [...byTopic(query.led)].map(([name, ofTopic]) => ({
-    name,
-    partitions: ofTopic.map(({ partition }) => ({ partitionIndex: partition, timestamp })),
-  }));
-  const request = { replicaId: -1, isolationLevel: query.isolationLevel, timeoutMs: 5000, topics };
-  const response = await admin.call((kafka) => kafka.send(leader, listOffsets, request)).catch(nullIfUnreachable);
-  const offsets = new Map<string, number>();
-  for (const { name: topic, partitions } of response?.topics ?? []) {
-    for (const { partitionIndex: partition, errorCode, offset } of partitions) {
-      if (errorCode === 0 && offset >= 0) offsets.set(topicPartitionKey({ topic, partition }), offset);
-    }
-  }
-  return offsets;
 }
 
 /** A broker that is down must not hide what the other brokers know. */

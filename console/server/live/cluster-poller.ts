@@ -17,10 +17,12 @@ import { TOPIC_ORDER } from "../../api/cluster-update.ts";
 import { BrokerSelector } from "./broker-selector.ts";
 import { readGroups } from "./group-requests.ts";
 import { keptList } from "./identity.ts";
+import { lagQueriesOf, readBounds } from "./lag-requests.ts";
 import { applyMirrors, readMirrors, shownReport } from "./mirror-requests.ts";
 import { operationsOf } from "./operations.ts";
 import {
   allPartitions,
+  type LedPartitions,
   lacksReplicas,
   ledPartitionsOf,
   readDamage,
@@ -31,7 +33,7 @@ import {
   readReassignments,
 } from "./topic-requests.ts";
 import type { ListedBroker } from "./tracked-brokers.ts";
-import { TrackedGroups } from "./tracked-groups.ts";
+import { type GroupReading, TrackedGroups } from "./tracked-groups.ts";
 import { TrackedTopic, type TrackedTopics } from "./tracked-topic.ts";
 
 export type PollerAccess = Pick<BrokerAccess, "brokers" | "dial" | "security">;
@@ -194,9 +196,11 @@ export class ClusterPoller {
       this.#measureMirrors(ask, live),
     ]);
     if (this.#kafka !== kafka) return false;
+    const readings = listings.flatMap((listing) => listing ?? []);
+    await this.#measureLag(ask, live, readings);
+    if (this.#kafka !== kafka) return false;
     this.#isRefused = isRefused;
     this.#compareViews(live, views);
-    const readings = listings.flatMap((listing) => listing ?? []);
     const isComplete = !listings.includes(null);
     this.groups.apply(readings, { topics: this.#topics, isComplete, nowMs: this.#clock.monotonic() });
     return true;
@@ -206,12 +210,20 @@ export class ClusterPoller {
     return this.#operations?.includes("DESCRIBE") ?? true;
   }
 
+  async #measureLag(ask: Ask, live: readonly ListedBroker[], readings: readonly GroupReading[]): Promise<void> {
+    for (const partition of allPartitions(this.#topics)) partition.lagBounds = null;
+    const byLeader = Map.groupBy(lagQueriesOf(readings, this.#topics), ({ tracked }) => tracked.leader);
+    const leaders = live.filter(({ id }) => byLeader.has(id));
+    await Promise.all(leaders.map((to) => ask(to, "", (connection) => readBounds(connection, byLeader.get(to.id)!))));
+  }
+
   async #measureLeaders(ask: Ask, live: readonly ListedBroker[]): Promise<void> {
     const topics = this.#topics;
     const byLeader = ledPartitionsOf(topics);
     const offline = [...(byLeader.get(-1)?.values() ?? [])].flatMap((partitions) => [...partitions.values()]);
     // Any broker reports what an offline partition waits for, but only a replica knows that it cannot open its log.
     const witnesses = new Set(offline.flatMap(({ replicas }) => [live[0]?.id, ...replicas]));
+    for (const [leader, led] of byLeader) if (!live.some(({ id }) => id === leader)) forgetFigures(led);
     const measured = live.map(async (broker) => {
       const led = byLeader.get(broker.id);
       if (led === undefined) {
@@ -221,9 +233,8 @@ export class ClusterPoller {
         await readOffsets(connection, led, this.#clock);
         return readDetails(connection, { topics, led, mayDescribeCluster: this.#mayDescribeCluster });
       });
-      if (reported !== null) return reported;
-      for (const partitions of led.values()) for (const one of partitions.values()) one.applyEndOffset(null, 0);
-      return null;
+      if (reported === null) forgetFigures(led);
+      return reported;
     });
     const notable = measured.map(async (reported) =>
       ((await reported) ?? []).filter(({ waits, damagedPartitions }) => waits.length + damagedPartitions.length > 0),
@@ -276,6 +287,10 @@ export class ClusterPoller {
     const witness = live[views.findIndex(hasLostOne)];
     if (witness !== undefined) this.#selector.prefer(witness);
   }
+}
+
+function forgetFigures(led: LedPartitions): void {
+  for (const partitions of led.values()) for (const partition of partitions.values()) partition.forgetFigures();
 }
 
 async function described(connection: Connection) {

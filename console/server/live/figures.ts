@@ -1,4 +1,5 @@
 /* Arithmetic on figures, of which null means "not known". */
+import { type PartialSum, partialSum } from "#base/partial-sum.ts";
 
 type Figure = number | null;
 
@@ -12,17 +13,22 @@ export function sumOfAll(figures: Iterable<Figure>): Figure {
   return sum;
 }
 
-const ofKnown =
+const combined =
   (combine: (a: number, b: number) => number) =>
-  (figures: readonly Figure[]): Figure => {
-    const known = figures.filter((figure) => figure !== null);
-    return known.length === 0 && figures.length > 0 ? null : known.reduce(combine, 0);
-  };
+  (parts: readonly PartialSum[]): PartialSum =>
+    partialSum(
+      parts.reduce((result, { value }) => combine(result, value ?? 0), 0),
+      parts.some(({ isPartial }) => isPartial),
+    );
 
-/** Null if there are figures and none is known. */
-export const sumOfKnown = ofKnown((a, b) => a + b);
-/** Null if there are figures and none is known. */
-export const greatestKnown = ofKnown((a, b) => Math.max(a, b));
+export const totalOf = combined((a, b) => a + b);
+export const greatestOf = combined((a, b) => Math.max(a, b));
+
+/** A figure of the cluster's state as a part of a total. */
+export const partOf = (value: Figure, isPartial = false): PartialSum => ({
+  value,
+  isPartial: isPartial || value === null,
+});
 
 /** Four significant digits. More would only lengthen every update. */
 export const rounded = (figure: Figure): Figure => (figure === null ? null : Number(figure.toPrecision(4)));

@@ -12,7 +12,7 @@ const GROUPS_PER_REQUEST = 200;
 const OFFSETS_MAX = 50_000;
 const SEVERAL_GROUPS_SINCE = 8;
 
-type Results = (readonly [group: string, positions: GroupPositions | null])[];
+type Results = (readonly [group: string, positions: GroupPositions])[];
 
 /**
  * The groups that one broker coordinates, with the offsets of those that `select` returns.
@@ -30,7 +30,7 @@ export async function readGroups(
     return type === undefined ? [] : [{ id, type, state: groupState || "Unknown" }];
   });
   const due = select(listed);
-  const positions = new Map<string, GroupPositions | null>();
+  const positions = new Map<string, GroupPositions>();
   for (let from = 0, offsets = 0; from < due.length && offsets < OFFSETS_MAX; from += GROUPS_PER_REQUEST) {
     const { share = [], other = [] } = Object.groupBy(due.slice(from, from + GROUPS_PER_REQUEST), ({ type }) =>
       type === "share" ? type : "other",
@@ -38,14 +38,14 @@ export async function readGroups(
     const results = await Promise.all([committedOffsets(coordinator, other), shareOffsets(coordinator, share)]);
     for (const [id, found] of results.flat()) {
       positions.set(id, found);
-      if (found !== null && found !== "denied") for (const { partitions } of found) offsets += partitions.length;
+      if (typeof found !== "string") for (const { partitions } of found) offsets += partitions.length;
     }
   }
   return listed.map((group) => ({ ...group, positions: positions.get(group.id) ?? null }));
 }
 
-const positionsOf = (errorCode: number, positions: GroupPositions): GroupPositions | null =>
-  errorCode === 0 ? positions : errorCode === kafkaErrors.GROUP_AUTHORIZATION_FAILED ? "denied" : null;
+const positionsOf = (errorCode: number, positions: GroupPositions): GroupPositions =>
+  errorCode === 0 ? positions : errorCode === kafkaErrors.GROUP_AUTHORIZATION_FAILED ? "denied" : "unavailable";
 
 async function committedOffsets(coordinator: Connection, groups: readonly ListedGroup[]): Promise<Results> {
   if (groups.length === 0) return [];
@@ -71,9 +71,10 @@ async function shareOffsets(coordinator: Connection, groups: readonly ListedGrou
   return response.groups.map(({ groupId, errorCode, topics }) => {
     const positions = topics.map(({ topicName, partitions }) => ({
       topic: topicName,
-      partitions: partitions.map((one) => ({ partition: one.partitionIndex, offset: one.startOffset, lag: one.lag })),
+      partitions: partitions.map(({ partitionIndex: partition, startOffset: offset, lag, errorCode: failure }) => {
+        return { partition, offset, lag, isUnknown: failure !== 0 };
+      }),
     }));
-    const failed = topics.flatMap(({ partitions }) => partitions).find((one) => one.errorCode !== 0);
-    return [groupId, positionsOf(errorCode || (failed?.errorCode ?? 0), positions)];
+    return [groupId, positionsOf(errorCode, positions)];
   });
 }

@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
 import type { GroupState, Sample, TopicState } from "../../api/cluster-state.ts";
+import { partOf } from "./figures.ts";
 import { HISTORY_MS, sampleOf, withGapsFilled, withSample } from "./history.ts";
 import { SampledHistory } from "./sampled-history.ts";
 import { trackedTopic } from "./testing/topics.ts";
@@ -15,13 +16,14 @@ const group = (id: string, topics: readonly string[] | null = []): GroupState =>
 const sample = (atMs: number): Sample => sampleOf({ topics: [], groups: [] }, atMs);
 const timesOf = (samples: readonly Sample[]): number[] => samples.map(({ atMs }) => atMs);
 
-test("totals skip unknown figures and the rate of internal topics, and are unknown if all figures are", () => {
+test("totals mark unknown parts, skip the rate of internal topics, and are unknown if all parts are", () => {
   const topics = [topic("a", 2), topic("b", null, null), { ...topic("__consumer_offsets", 50), isInternal: true }];
   expect(sampleOf({ topics, groups: [group("g")] }, 1)).toEqual({
     atMs: 1,
     recordsPerSecond: 2,
     sizeBytes: 200,
     greatestLagRecords: null,
+    partial: ["recordsPerSecond", "sizeBytes"],
   });
 });
 
@@ -41,9 +43,10 @@ test("the sampler's samples fill only the gaps of a viewer's history", () => {
 test("sampled totals cover only the topics, groups and figures that a viewer may read", () => {
   const history = new SampledHistory();
   const lags = [
-    { group: "both", topic: "a", lagRecords: 3 },
-    { group: "both", topic: "b", lagRecords: 40 },
-    { group: "hidden", topic: "a", lagRecords: 500 },
+    { group: "both", topic: "a", lag: partOf(3) },
+    { group: "both", topic: "b", lag: partOf(40) },
+    { group: "hidden", topic: "a", lag: partOf(500) },
+    { group: "partial", topic: "a", lag: partOf(7, true) },
   ];
   history.add({ topics: [topic("a", 1, 10), topic("b", 20, 200)], lags }, 0);
   const totals = (topics: TopicState[], groups: GroupState[]) => {
@@ -53,6 +56,9 @@ test("sampled totals cover only the topics, groups and figures that a viewer may
   expect(totals([topic("a", 0), topic("b", 0)], [group("both", ["a", "b"])])).toEqual([21, 210, 43]);
   expect(totals([topic("a", 0)], [group("both", ["a"]), group("hidden", null)])).toEqual([1, 10, 3]);
   expect(totals([topic("b", 0, null)], [])).toEqual([20, null, 0]);
+  expect(history.totalsFor({ topics: [], groups: [group("partial", ["a"])] })).toMatchObject([
+    { greatestLagRecords: 7, partial: ["greatestLagRecords"] },
+  ]);
 });
 
 test("sampled totals come every five seconds, and an outage stays a gap", () => {

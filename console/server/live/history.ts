@@ -1,5 +1,6 @@
-import type { ClusterState, Sample } from "../../api/cluster-state.ts";
-import { greatestKnown, rounded, sumOfKnown } from "./figures.ts";
+import type { PartialSum } from "#base/partial-sum.ts";
+import type { ClusterState, Sample, SampleFigure } from "../../api/cluster-state.ts";
+import { greatestOf, partOf, rounded, totalOf } from "./figures.ts";
 
 export const HISTORY_MS = 3_600_000;
 export const SAMPLE_INTERVAL_MS = 5000;
@@ -7,14 +8,31 @@ export const SAMPLE_INTERVAL_MS = 5000;
 const SAMPLE_DISTANCE_MS_MIN = 1500;
 const SAMPLES_MAX = 800;
 
-export function sampleOf({ topics, groups }: Pick<ClusterState, "topics" | "groups">, atMs: number): Sample {
-  const rates = topics.filter(({ isInternal }) => !isInternal).map(({ recordsPerSecond }) => recordsPerSecond);
+export function sampleFrom(totals: Readonly<Record<SampleFigure, PartialSum>>, atMs: number): Sample {
+  const figures = Object.keys(totals) as SampleFigure[];
+  const partial = figures.filter((figure) => totals[figure].isPartial && totals[figure].value !== null);
   return {
     atMs,
-    recordsPerSecond: rounded(sumOfKnown(rates)),
-    sizeBytes: sumOfKnown(topics.map(({ sizeBytes }) => sizeBytes)),
-    greatestLagRecords: greatestKnown(groups.map(({ lagRecords }) => lagRecords)),
+    recordsPerSecond: rounded(totals.recordsPerSecond.value),
+    sizeBytes: totals.sizeBytes.value,
+    greatestLagRecords: totals.greatestLagRecords.value,
+    ...(partial.length > 0 && { partial }),
   };
+}
+
+export function sampleOf({ topics, groups }: Pick<ClusterState, "topics" | "groups">, atMs: number): Sample {
+  const external = topics.filter(({ isInternal }) => !isInternal);
+  // A group without offsets has no lag, and one that the viewer may not describe is not part of the figures.
+  const lags = groups.filter(({ lagRecords, isLagPartial }) => lagRecords !== null || isLagPartial === true);
+  const totals = {
+    recordsPerSecond: totalOf(external.map((topic) => partOf(topic.recordsPerSecond, topic.isRatePartial))),
+    sizeBytes: totalOf(topics.map(({ sizeBytes }) => partOf(sizeBytes))),
+    greatestLagRecords:
+      lags.length === 0 && groups.length > 0
+        ? partOf(null)
+        : greatestOf(lags.map(({ lagRecords, isLagPartial }) => partOf(lagRecords, isLagPartial))),
+  };
+  return sampleFrom(totals, atMs);
 }
 
 export function withSample(history: readonly Sample[], sample: Sample): readonly Sample[] {

@@ -1,6 +1,7 @@
+import { type PartialSum, partialSum } from "#base/partial-sum.ts";
 import type { ClusterState, Sample } from "../../api/cluster-state.ts";
-import { greatestKnown, rounded } from "./figures.ts";
-import { HISTORY_MS, SAMPLE_INTERVAL_MS } from "./history.ts";
+import { greatestOf, partOf } from "./figures.ts";
+import { HISTORY_MS, SAMPLE_INTERVAL_MS, sampleFrom } from "./history.ts";
 
 interface SeriesName {
   readonly figure: "rate" | "size" | "lag";
@@ -15,10 +16,11 @@ interface Series extends SeriesName {
   lastAtMs: number;
 }
 
-/** The values of one round, which stand for the time from `fromMs` to `atMs`. NaN means "not known". */
+/** The values of one round, which stand for the time from `fromMs` to `atMs`. */
 interface Frame {
   readonly fromMs: number;
   readonly atMs: number;
+  /** A value with unknown parts is stored as `UNKNOWN` minus its known part. */
   readonly values: Float32Array;
   /** Some series were not recorded. */
   readonly isPartial: boolean;
@@ -26,30 +28,30 @@ interface Frame {
 
 interface Measurement {
   readonly topics: ClusterState["topics"];
-  readonly lags: Iterable<{ readonly group: string; readonly topic: string; readonly lagRecords: number | null }>;
+  readonly lags: Iterable<{ readonly group: string; readonly topic: string; readonly lag: PartialSum }>;
 }
 
 const INTERVAL_MS_MIN = 15_000;
 const FRAME_BYTES_MAX = 8 * 1024 * 1024;
 /** Further series are not recorded. */
 const SERIES_MAX = 50_000;
-/** In a frame, for a series that did not exist. It differs from an unknown value, which makes a total unknown. */
+/** In a frame, for a series that did not exist. It differs from an unknown value, which makes a total partial. */
 const ABSENT = -1;
+const UNKNOWN = -2;
 
 /** No topic has a space in its name. */
 const keyOf = ({ figure, topic, group }: SeriesName): string => `${figure} ${topic} ${group}`;
 
-/** Like `sumOfKnown`, without allocations: it runs for each group in each frame. */
-function sumIn({ values, isPartial }: Frame, slots: readonly (number | undefined)[]): number | null {
-  let [sum, hasKnown, hasUnknown] = [0, false, false];
+/** It runs for each group in each frame, so it allocates nothing for a slot. */
+function sumIn({ values, isPartial }: Frame, slots: readonly (number | undefined)[]): PartialSum {
+  let [sum, hasUnknown] = [0, false];
   for (const slot of slots) {
     const value = slot === undefined ? ABSENT : (values[slot] ?? ABSENT);
-    if (value === ABSENT && isPartial) return null;
-    hasUnknown ||= Number.isNaN(value);
-    hasKnown ||= value >= 0;
-    if (value >= 0) sum += value;
+    if (value === ABSENT && isPartial) return partOf(null);
+    hasUnknown ||= value <= UNKNOWN;
+    if (value !== ABSENT) sum += value >= 0 ? value : UNKNOWN - value;
   }
-  return hasUnknown && !hasKnown ? null : sum;
+  return partialSum(sum, hasUnknown);
 }
 
 /**
@@ -77,18 +79,18 @@ export class SampledHistory {
     const fromMs = atMs - previousAtMs < 2 * this.intervalMs ? previousAtMs : atMs - SAMPLE_INTERVAL_MS;
     const found = new Map<number, number>();
     let isPartial = false;
-    const record = (name: SeriesName, value: number | null): void => {
+    const record = (name: SeriesName, figure: PartialSum): void => {
       const series = this.#seriesNamed(name);
       isPartial ||= series === null;
       if (series === null) return;
       series.lastAtMs = atMs;
-      found.set(series.slot, value ?? Number.NaN);
+      found.set(series.slot, figure.isPartial ? UNKNOWN - (figure.value ?? 0) : figure.value!);
     };
-    for (const { name: topic, isInternal, recordsPerSecond, sizeBytes } of topics) {
-      if (!isInternal) record({ figure: "rate", topic, group: "" }, recordsPerSecond);
-      record({ figure: "size", topic, group: "" }, sizeBytes);
+    for (const { name: topic, isInternal, recordsPerSecond, isRatePartial, sizeBytes } of topics) {
+      if (!isInternal) record({ figure: "rate", topic, group: "" }, partOf(recordsPerSecond, isRatePartial));
+      record({ figure: "size", topic, group: "" }, partOf(sizeBytes));
     }
-    for (const { group, topic, lagRecords } of lags) record({ figure: "lag", topic, group }, lagRecords);
+    for (const { group, topic, lag } of lags) record({ figure: "lag", topic, group }, lag);
     const values = new Float32Array(this.#slotCount).fill(ABSENT);
     for (const [slot, value] of found) values[slot] = value;
     this.#frames.push({ fromMs, atMs, values, isPartial });
@@ -133,14 +135,14 @@ export class SampledHistory {
     return frames.flatMap((frame) => {
       const { fromMs, atMs } = frame;
       const totals = {
-        recordsPerSecond: rounded(sumIn(frame, rates)),
-        sizeBytes: readsSizes ? sumIn(frame, sizes) : null,
-        greatestLagRecords: greatestKnown(lags.map((slots) => sumIn(frame, slots))),
+        recordsPerSecond: sumIn(frame, rates),
+        sizeBytes: readsSizes ? sumIn(frame, sizes) : partOf(null),
+        greatestLagRecords: greatestOf(lags.map((slots) => sumIn(frame, slots))),
       };
       // Repeating a frame at the usual interval lets the browser tell a gap from a longer interval.
       const count = Math.max(1, Math.round((atMs - fromMs) / SAMPLE_INTERVAL_MS));
       return Array.from({ length: count }, (_, index) => {
-        return { atMs: atMs - (count - 1 - index) * SAMPLE_INTERVAL_MS, ...totals };
+        return sampleFrom(totals, atMs - (count - 1 - index) * SAMPLE_INTERVAL_MS);
       });
     });
   }

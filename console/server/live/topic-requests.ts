@@ -54,7 +54,7 @@ export async function readOffsets(leader: Connection, led: LedPartitions, clock:
   let atMs: number | undefined;
   await read(Number(LATEST), (partition, offset) => partition.applyEndOffset(offset, (atMs ??= clock.monotonic())));
   await read(Number(EARLIEST), (partition, offset) => {
-    partition.startOffset = offset ?? partition.startOffset;
+    partition.startOffset = offset;
   });
 }
 
@@ -84,7 +84,7 @@ export async function readDetails(
     topic.isTiered = isTiered;
     for (const { partition: index, sizeBytes, remoteBytes } of ledPartitions) {
       const partition = topic.partitions[index];
-      if (partition === undefined) continue;
+      if (partition === undefined || partition.leader < 0) continue;
       partition.sizeBytes = sizeBytes;
       partition.remoteBytes = remoteBytes;
     }

@@ -1,4 +1,5 @@
 import { addressText } from "#base/address-text.ts";
+import { partialSum } from "#base/partial-sum.ts";
 import { demotedLines, suspectLines } from "#contract/degraded-advice.ts";
 import type { DegradedBrokers } from "#contract/degraded-brokers.ts";
 import type { BrokerState } from "../../api/cluster-state.ts";
@@ -42,9 +43,9 @@ export function brokerStates(
   const known = new Map(before.map((broker) => [broker.id, broker]));
   const byId = new Map(listed.map((broker) => [broker.id, broker]));
   const sizes = new Map(listed.map(({ id }) => [id, 0]));
-  let hasSizes = topics.size === 0;
+  const partial = new Set<number>();
   for (const { replicas, adding, sizeBytes } of allPartitions(topics)) {
-    hasSizes ||= sizeBytes !== null;
+    if (sizeBytes === null) for (const id of replicas) partial.add(id);
     for (const id of replicas) sizes.set(id, (sizes.get(id) ?? 0) + (adding.includes(id) ? 0 : (sizeBytes ?? 0)));
   }
   const states = Array.from(sizes, ([id, sizeBytes]) => {
@@ -60,7 +61,8 @@ export function brokerStates(
       address: now === undefined ? (old?.address ?? null) : addressText(now),
       rack: (now ?? old)?.rack ?? null,
       sinceMs: (hasChanged ? null : old?.sinceMs) ?? sinceMs(id, isAlive, hasChanged),
-      sizeBytes: hasSizes ? sizeBytes : null,
+      sizeBytes: partialSum(sizeBytes, partial.has(id)).value,
+      isSizePartial: partial.has(id),
     });
   });
   return keptList(

@@ -8,7 +8,8 @@ let groups: TrackedGroups;
 
 beforeEach(() => {
   groups = new TrackedGroups();
-  for (const partition of orders.partitions) Object.assign(partition, { startOffset: 10, endOffset: 100 });
+  const lagBounds = { start: 10, stable: 100, end: 100, stableRecordsEnd: 100, recordsEnd: 100 };
+  for (const partition of orders.partitions) Object.assign(partition, { endOffset: 100, lagBounds });
 });
 
 const at = (...offsets: number[]) => [
@@ -35,9 +36,27 @@ test("a share group has the lag that its coordinator reports", () => {
   expect(apply(0, [reading("g", [{ topic: "orders", partitions }])])[0]?.lagRecords).toBe(8);
 });
 
-test("lag is unknown while a partition's end offset is", () => {
-  orders.partitions[1]!.endOffset = null;
-  expect(apply(0, [reading("g", at(50, 50))])).toMatchObject([{ topics: ["orders"], lagRecords: null }]);
+test("while a partition's end offset cannot be read, the lag is a minimum, and is never 0", () => {
+  orders.partitions[1]!.applyEndOffset(null, 0);
+  expect(apply(0, [reading("a", at(50, 50)), reading("b", at(100, 100))])).toMatchObject([
+    { topics: ["orders"], lagRecords: 50, isLagPartial: true },
+    { topics: ["orders"], lagRecords: null, isLagPartial: true },
+  ]);
+});
+
+test("a share partition whose start offset cannot be read makes the lag a minimum", () => {
+  const partitions = [
+    { partition: 0, offset: 50, lag: 7 },
+    { partition: 1, offset: -1, isUnknown: true },
+  ];
+  expect(apply(0, [reading("g", [{ topic: "orders", partitions }])])).toMatchObject([
+    { lagRecords: 7, isLagPartial: true },
+  ]);
+});
+
+test("the lag is unknown as soon as the coordinator returns an error", () => {
+  apply(0, [reading("g", at(100))]);
+  expect(apply(5000, [reading("g", "unavailable")])).toMatchObject([{ topics: ["orders"], lagRecords: null }]);
 });
 
 test("the trend covers the last half minute", () => {
@@ -45,9 +64,12 @@ test("the trend covers the last half minute", () => {
   expect([trendAt(0, 10), trendAt(10_000, 30), trendAt(30_000, 40), trendAt(60_000, 40)]).toEqual([null, -2, -1, 0]);
 });
 
-test("a group outlasts an unreachable coordinator for two minutes, but not a complete listing", () => {
+test("a group outlasts an unreachable coordinator for two minutes without its lag, but not a complete listing", () => {
   const states = apply(0, [reading("a", at(50)), reading("b", at(50))]);
-  expect(apply(5000, [reading("a", null)], { isComplete: false })).toBe(states);
+  expect(apply(5000, [reading("a", null)], { isComplete: false })).toMatchObject([
+    states[0]!,
+    { id: "b", lagRecords: null },
+  ]);
   expect(apply(10_000, [reading("a", null)])).toEqual([states[0]]);
   expect(apply(125_000, [reading("a", null)])).toMatchObject([{ id: "a", lagRecords: null }]);
   expect(apply(250_000, [], { isComplete: false })).toEqual([]);

@@ -46,16 +46,19 @@ test("a rate has no spike when a partition appears, a leader returns or a log is
   expect(rateAt(5000, 1050)).toBe(10);
   topic.applyMetadata(topicMetadata([{}, {}]));
   expect(rateAt(10_000, 1100, 9_000_000)).toBe(10);
+  expect(topic.state().isRatePartial).toBe(true);
   expect(rateAt(15_000, null, null)).toBeNull();
   expect(rateAt(20_000, 1200, 9_000_000)).toBe(10);
   expect(rateAt(20_010, 1230, 9_000_000)).toBe(10);
   expect(rateAt(25_000, 1250, 7)).toBe(10);
 });
 
-test("records and size are unknown until every partition has reported them", () => {
+test("records and size are unknown unless every partition reports them", () => {
   const topic = trackedTopic("t", [{}, {}]);
   Object.assign(topic.partitions[0]!, { startOffset: 5, endOffset: 8, sizeBytes: 100 });
   expect(topic.state()).toMatchObject({ records: null, sizeBytes: null });
   Object.assign(topic.partitions[1]!, { startOffset: 0, endOffset: 1, sizeBytes: 20 });
   expect(topic.state()).toMatchObject({ records: 4, sizeBytes: 120 });
+  topic.applyMetadata(topicMetadata([{}, { leader: -1 }]));
+  expect(topic.state()).toMatchObject({ records: null, sizeBytes: null });
 });

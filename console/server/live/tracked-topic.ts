@@ -1,5 +1,7 @@
+import { sumOf } from "#base/partial-sum.ts";
+import { type GroupPosition, type LagBounds, offsetsFrom, partitionLag } from "#protocol/lag.ts";
 import { HEALTHS, type Health, type PartitionState, type TopicState } from "../../api/cluster-state.ts";
-import { rounded, sumOfAll, sumOfKnown } from "./figures.ts";
+import { rounded, sumOfAll } from "./figures.ts";
 import { kept, keptList } from "./identity.ts";
 import { operationsOf } from "./operations.ts";
 
@@ -22,7 +24,7 @@ const NONE: readonly number[] = [];
 /** A rate over a shorter time would mostly show when batches happened to arrive. */
 const RATE_SPAN_MS_MIN = 1500;
 
-/** What is known about one partition. A figure keeps its last value while the leader does not respond. */
+/** What is known about one partition. Its figures are null while the leader does not report them. */
 export class TrackedPartition {
   leader = -1;
   leaderEpoch = -1;
@@ -37,6 +39,8 @@ export class TrackedPartition {
   startOffset: number | null = null;
   endOffset: number | null = null;
   recordsPerSecond: number | null = null;
+  /** Read only while a group is below `endOffset`. */
+  lagBounds: LagBounds | null = null;
   #rateBase: { readonly endOffset: number; readonly atMs: number } | null = null;
   #state: PartitionState | null = null;
 
@@ -46,7 +50,7 @@ export class TrackedPartition {
     this.leaderEpoch = leaderEpoch;
     this.replicas = keptList(before, replicaNodes);
     this.isr = keptList(this.isr, isrNodes);
-    if (leaderId < 0) this.recordsPerSecond = null;
+    if (leaderId < 0) this.forgetFigures();
     // Only a reassignment adds replicas, so the console recognizes one without an ACL on the cluster.
     const isReassigned = before !== NONE && before !== this.replicas;
     if (isReassigned) this.setAdding([...this.adding, ...replicaNodes.filter((id) => !before.includes(id))]);
@@ -64,11 +68,11 @@ export class TrackedPartition {
    * @param atMs  Monotonic time.
    */
   applyEndOffset(endOffset: number | null, atMs: number): void {
+    this.endOffset = endOffset;
     if (endOffset === null) {
       this.recordsPerSecond = null;
       return;
     }
-    this.endOffset = endOffset;
     const base = this.#rateBase;
     if (base !== null) {
       if (atMs - base.atMs < RATE_SPAN_MS_MIN) return;
@@ -82,10 +86,23 @@ export class TrackedPartition {
     this.recordsPerSecond = null;
   }
 
-  /** The records from `offset` on. Deleted records are not counted. */
-  recordsFrom(offset: number): number | null {
-    if (this.startOffset === null || this.endOffset === null) return null;
-    return Math.max(0, this.endOffset - Math.max(offset, this.startOffset));
+  /** There is no leader that responds. */
+  forgetFigures(): void {
+    this.applyEndOffset(null, 0);
+    this.startOffset = null;
+    this.sizeBytes = null;
+    this.remoteBytes = null;
+  }
+
+  get records(): number | null {
+    const { startOffset: start, endOffset: end } = this;
+    return start === null || end === null ? null : offsetsFrom(0, { start, end });
+  }
+
+  lagAt(position: GroupPosition): number | null {
+    if (this.endOffset === null) return null;
+    if (position.offset >= this.endOffset) return 0;
+    return this.lagBounds === null ? null : partitionLag(position, this.lagBounds);
   }
 
   state(minIsr: number | null): PartitionState {
@@ -146,14 +163,16 @@ export class TrackedTopic {
   state(): TopicState {
     const { name, owner, operations, minIsr, partitions } = this;
     const states = partitions.map((partition) => partition.state(minIsr));
+    const rate = sumOf(partitions.map(({ recordsPerSecond }) => recordsPerSecond));
     this.#state = kept<TopicState>(this.#state, {
       name,
       isInternal: this.#isInternal,
       partitions: keptList(this.#state?.partitions, states),
       health: HEALTHS[states.reduce((worst, { health }) => Math.max(worst, HEALTHS.indexOf(health)), 0)]!,
       minIsr,
-      records: sumOfAll(partitions.map((partition) => partition.recordsFrom(0))),
-      recordsPerSecond: rounded(sumOfKnown(partitions.map(({ recordsPerSecond }) => recordsPerSecond))),
+      records: sumOfAll(partitions.map(({ records }) => records)),
+      recordsPerSecond: rounded(rate.value),
+      isRatePartial: rate.isPartial,
       sizeBytes: sumOfAll(partitions.map(({ sizeBytes }) => sizeBytes)),
       wait: partitions.some(({ leader }) => leader < 0) ? this.wait : null,
       isAwaitingRestart: this.isAwaitingRestart,

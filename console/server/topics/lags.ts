@@ -1,30 +1,13 @@
 import { isTidemarkError } from "#base/errors.ts";
+import { sumOf } from "#base/partial-sum.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import { GroupAdmin } from "../../../client/admin/group-admin.ts";
-import { partitionLag } from "../../../client/admin/partition-lag.ts";
+import { lagAt, lagQueries } from "../../../client/admin/lag.ts";
+import { topicPartitionKey } from "../../../client/topic-partition.ts";
 import type { InputOf } from "../../api/api.ts";
-import type { PartitionDetail, TopicLag } from "../../api/topics.ts";
+import type { TopicLag } from "../../api/topics.ts";
+import { describeTopics, partitionLogs } from "../groups/partition-logs.ts";
 import type { RequestContext } from "../route.ts";
-import { partitionDetails } from "./partitions.ts";
-
-interface Position {
-  readonly partition: number;
-  readonly offset: bigint;
-  /** Share groups report their own lag. */
-  readonly lag?: number;
-}
-
-/** Null if the offsets of one of the partitions are not known: a partial sum would understate the lag. */
-export function totalLag(positions: readonly Position[], logs: readonly PartitionDetail[]): number | null {
-  let total = 0;
-  for (const { partition, offset, lag } of positions) {
-    const { startOffset = null, endOffset = null } = logs[partition] ?? {};
-    if (lag !== undefined) total += lag;
-    else if (startOffset === null || endOffset === null) return null;
-    else total += Number(partitionLag(offset, { beginning: BigInt(startOffset), end: BigInt(endOffset) }));
-  }
-  return total;
-}
 
 const GROUPS_IN_FLIGHT = 4;
 
@@ -34,17 +17,25 @@ export async function topicLags(
   { viewer, signal }: RequestContext,
 ): Promise<TopicLag[]> {
   const admin = new GroupAdmin(viewer.admin);
-  const logs = await partitionDetails(viewer, name, "none");
-  const lagOf = async ({ id, type }: (typeof groups)[number]): Promise<TopicLag> => {
+  const read = async ({ id, type }: (typeof groups)[number]) => {
     try {
-      const positions = (await admin.committed(id, type)).filter(({ topic }) => topic === name);
-      return { id, lagRecords: totalLag(positions, logs), failure: null };
+      const { offsets, unknown } = await admin.positions(id, type);
+      const hasUnknown = unknown.some(({ topic }) => topic === name);
+      return { id, offsets: offsets.filter(({ topic }) => topic === name), hasUnknown, failure: null };
     } catch (error) {
       if (!isTidemarkError(error)) throw error;
-      return { id, lagRecords: null, failure: error.message };
+      return { id, offsets: [], hasUnknown: true, failure: error.message };
     }
   };
   const inFlight = new Semaphore(GROUPS_IN_FLIGHT);
-  const lags = groups.map((group) => inFlight.pass(async () => (signal.aborted ? [] : [await lagOf(group)])));
-  return (await Promise.all(lags)).flat();
+  const reads = groups.map((group) => inFlight.pass(async () => (signal.aborted ? [] : [await read(group)])));
+  const found = (await Promise.all(reads)).flat();
+  const all = found.flatMap(({ offsets }) => offsets);
+  const { topics } = await describeTopics(viewer.admin, [name]);
+  const logs = await partitionLogs(viewer.admin, topics, lagQueries(all, all));
+  return found.map(({ id, offsets, hasUnknown, failure }) => {
+    const lags = offsets.map((one) => lagAt(one, logs.get(topicPartitionKey(one))));
+    const { value, isPartial } = sumOf(hasUnknown ? [...lags, null] : lags);
+    return { id, lagRecords: offsets.length === 0 ? null : value, isLagPartial: isPartial, failure };
+  });
 }

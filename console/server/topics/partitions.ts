@@ -10,7 +10,7 @@ import { needing } from "../authorization.ts";
 import type { Viewer } from "../route.ts";
 
 /** `log-dirs` also uses DescribeLogDirs at brokers that lack Tidemark's own request. */
-type Sizes = "none" | "details" | "log-dirs";
+type Sizes = "details" | "log-dirs";
 
 /** The partitions of one topic that one broker leads. */
 interface Led {
@@ -29,7 +29,6 @@ async function offsetsOf(kafka: KafkaClient, led: Led, timestamp: bigint): Promi
 }
 
 async function sizesOf(kafka: KafkaClient, { leader, topic, partitions }: Led, sizes: Sizes): Promise<Values<Size>> {
-  if (sizes === "none") return [];
   const connection = await kafka.connection(leader);
   const details = await topicDetails(connection, topic);
   if (details !== null) {

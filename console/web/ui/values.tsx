@@ -19,24 +19,34 @@ export function Name({ text, href }: { text: string; href?: string }): VNode {
   return href === undefined ? name : <a href={href}>{name}</a>;
 }
 
-function Quantity({ parts: [digits, unit], title }: { parts: readonly [string, string]; title: string }): VNode {
+interface Amount {
+  readonly value: number | null;
+  /** The value is a sum with unknown parts. */
+  readonly isPartial?: boolean | undefined;
+}
+
+function Quantity(props: { parts: readonly [string, string]; title: string } & Pick<Amount, "isPartial">): VNode {
+  const { parts, title, isPartial } = props;
+  const [digits, unit] = parts;
   return (
-    <span class="number" title={title}>
-      {digits}
+    <span class="number" title={isPartial ? `At least ${title}: some partitions are not known` : title}>
+      {isPartial ? `≥ ${digits}` : digits}
       {unit !== "" && <span class="unit"> {unit}</span>}
     </span>
   );
 }
 
 /** Three significant digits: "12.4 k", or "12.4 k/s" with `per="s"`. */
-export function Count({ value, per }: { value: number | null; per?: string }): VNode {
+export function Count({ value, per, isPartial }: Amount & { per?: string }): VNode {
   if (value === null) return <Unknown />;
   const [digits, unit] = countParts(value);
-  return <Quantity parts={[digits, per === undefined ? unit : `${unit}/${per}`]} title={exact(value)} />;
+  const parts = [digits, per === undefined ? unit : `${unit}/${per}`] as const;
+  return <Quantity parts={parts} title={exact(value)} isPartial={isPartial} />;
 }
 
-export function Bytes({ value }: { value: number | null }): VNode {
-  return value === null ? <Unknown /> : <Quantity parts={bytesParts(value)} title={`${exact(value)} bytes`} />;
+export function Bytes({ value, isPartial }: Amount): VNode {
+  if (value === null) return <Unknown />;
+  return <Quantity parts={bytesParts(value)} title={`${exact(value)} bytes`} isPartial={isPartial} />;
 }
 
 export function Duration({ ms }: { ms: number | null }): VNode {

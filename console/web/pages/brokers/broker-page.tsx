@@ -46,7 +46,7 @@ function BrokerDetails({ state, broker }: { state: ClusterState; broker: BrokerL
           ["Leader of", exact(leaders)],
           ["Preferred leader of", exact(preferred)],
           ["Replicas", exact(replicas)],
-          ["Size", <Bytes key="size" value={sizeBytes} />],
+          ["Size", <Bytes key="size" value={sizeBytes} isPartial={broker.isSizePartial} />],
         ]}
       />
       <DegradedBrokers brokers={[broker]} />

@@ -3,6 +3,7 @@ import { Crown, ServerOff } from "lucide-preact";
 import type { ComponentChildren, VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { type BrokerLoad, brokerLoads } from "../../../api/broker-load.ts";
+import { partialSum } from "#base/partial-sum.ts";
 import type { ClusterState } from "../../../api/cluster-state.ts";
 import { counted, exact } from "../../../api/format.ts";
 import { cluster } from "../../lib/cluster.ts";
@@ -20,6 +21,7 @@ import { ElectionDialog } from "./election-dialog.tsx";
 import { Reassignments } from "./reassignments.tsx";
 
 type Figure = "leaders" | "replicas" | "sizeBytes" | "electable";
+type Shown = (value: number, load: BrokerLoad) => ComponentChildren;
 
 const sum = (loads: readonly BrokerLoad[], figure: Figure): number =>
   loads.reduce((total, load) => total + (load[figure] ?? 0), 0);
@@ -27,15 +29,15 @@ const sum = (loads: readonly BrokerLoad[], figure: Figure): number =>
 const isCalm = ({ isAlive, outOfSync, damaged }: BrokerLoad): boolean => isAlive && outOfSync + damaged === 0;
 
 function columnsFor(loads: readonly BrokerLoad[]): Column<BrokerLoad>[] {
-  const balance = (label: string, figure: Figure, shown: (value: number) => ComponentChildren): Column<BrokerLoad> => {
+  const balance = (label: string, figure: Figure, shown: Shown): Column<BrokerLoad> => {
     const most = Math.max(1, ...loads.map((load) => load[figure] ?? 0));
-    const cell = ({ [figure]: value }: BrokerLoad): VNode =>
-      value === null ? (
+    const cell = (load: BrokerLoad): VNode =>
+      load[figure] === null ? (
         <Unknown />
       ) : (
         <span class="balance">
-          <Bar share={value / most} />
-          {shown(value)}
+          <Bar share={load[figure] / most} />
+          {shown(load[figure], load)}
         </span>
       );
     return { label, widthRem: 12.5, sortBy: (load) => load[figure], cell };
@@ -58,9 +60,9 @@ function columnsFor(loads: readonly BrokerLoad[]): Column<BrokerLoad>[] {
       sortBy: ({ isAlive, outOfSync }) => (isAlive ? -outOfSync : -Number.MAX_VALUE),
       cell: (load) => <BrokerStatus broker={load} />,
     },
-    balance("Leaders", "leaders", exact),
-    balance("Replicas", "replicas", exact),
-    balance("Size", "sizeBytes", (value) => <Bytes value={value} />),
+    balance("Leaders", "leaders", (value) => exact(value)),
+    balance("Replicas", "replicas", (value) => exact(value)),
+    balance("Size", "sizeBytes", (value, { isSizePartial }) => <Bytes value={value} isPartial={isSizePartial} />),
     ...(loads.some(({ rack }) => rack !== null) ? [{ ...text("Rack", "rack"), widthRem: 8 }] : []),
     text("Address", "address"),
   ];
@@ -69,7 +71,10 @@ function columnsFor(loads: readonly BrokerLoad[]): Column<BrokerLoad>[] {
 function BrokerList({ state, loads }: { state: ClusterState; loads: readonly BrokerLoad[] }): VNode {
   const columns = useMemo(() => columnsFor(loads), [loads]);
   const electable = sum(loads, "electable");
-  const hasSizes = loads.some(({ sizeBytes }) => sizeBytes !== null);
+  const size = partialSum(
+    sum(loads, "sizeBytes"),
+    loads.some(({ isSizePartial }) => isSizePartial === true),
+  );
   return (
     <>
       <Facts
@@ -77,7 +82,7 @@ function BrokerList({ state, loads }: { state: ClusterState; loads: readonly Bro
           ["Up", `${loads.filter(({ isAlive }) => isAlive).length} of ${loads.length}`],
           ["Partitions", exact(state.topics.reduce((total, { partitions }) => total + partitions.length, 0))],
           ["Replicas", exact(sum(loads, "replicas"))],
-          ["Size of all replicas", <Bytes key="size" value={hasSizes ? sum(loads, "sizeBytes") : null} />],
+          ["Size of all replicas", <Bytes key="size" {...size} />],
         ]}
       />
       <DataTable label="Brokers" columns={columns} rows={loads} keyOf={({ id }) => id} />

@@ -131,11 +131,11 @@ function UncommittedNotice({ partitionCount, records }: GroupDetail["uncommitted
 }
 
 function Overview({ group, open }: PartProps): VNode {
-  const { lagRecords, lagMs, deadLetterTopic } = group;
-  const atLeast = group.partitions.some(({ condition }) => condition === "unavailable") ? "At least " : "";
+  const { lagRecords, isLagPartial, lagMs, deadLetterTopic } = group;
+  const atLeast = isLagPartial ? "At least " : "";
   const facts = [
     ["Lag", lagRecords === null ? <Unknown /> : atLeast + counted(lagRecords, "record")],
-    ["Lag in time", lagRecords === 0 ? atLeast === "" ? "None" : <Unknown /> : <Duration ms={lagMs} />],
+    ["Lag in time", lagRecords === 0 ? "None" : <Duration ms={lagMs} />],
     ["Trend", <Trend trend={trendOf(group)} lagRecords={lagRecords} />],
     ["State", group.state],
     ["Members", exact(group.memberCount)],

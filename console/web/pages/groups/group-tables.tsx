@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 import type { GroupDetail, GroupMember, GroupPartition, PartitionCondition } from "../../../api/groups.ts";
-import { placeText } from "../../../api/lag-explanation.ts";
+import { placeText, totalLag } from "../../../api/lag-explanation.ts";
 import { matcherFor } from "../../lib/filter.ts";
 import { parameter, setParameters } from "../../lib/location.ts";
 import { paths } from "../../lib/paths.ts";
@@ -128,15 +128,20 @@ const assignmentText = ({ partitions }: MemberRow): string =>
     .map(([topic, ofTopic]) => `${topic}: ${ofTopic.map(({ partition }) => partition).join(", ")}`)
     .join("; ");
 
-const lagOf = ({ partitions }: MemberRow): number | null =>
-  partitions.reduce<number | null>(
-    (sum, { lagRecords }) => (lagRecords === null ? sum : (sum ?? 0) + lagRecords),
-    null,
-  );
+function MemberLag({ partitions }: Pick<MemberRow, "partitions">): VNode {
+  const { lagRecords, isLagPartial } = totalLag(partitions);
+  return <Count value={lagRecords} isPartial={isLagPartial} />;
+}
 
 const MEMBER_COLUMNS: readonly Column<MemberRow>[] = [
   { label: "Client id", cell: ({ clientId }) => <Name text={clientId} />, sortBy: ({ clientId }) => clientId },
-  { label: "Lag", cell: (row) => <Count value={lagOf(row)} />, sortBy: lagOf, isNumeric: true, widthRem: 5.5 },
+  {
+    label: "Lag",
+    cell: ({ partitions }) => <MemberLag partitions={partitions} />,
+    sortBy: ({ partitions }) => totalLag(partitions).lagRecords,
+    isNumeric: true,
+    widthRem: 5.5,
+  },
   { label: "Host", cell: ({ host }) => <Name text={host} />, sortBy: ({ host }) => host, widthRem: 9 },
   {
     label: "Assignment",

@@ -39,9 +39,9 @@ interface Row extends GroupState {
   readonly summary: GroupSummary | undefined;
 }
 
-/** A summary knows which offsets are only transaction markers, which the cluster's state counts as lag. */
-const lagOf = ({ summary, lagRecords }: Row): number | null =>
-  summary?.cause === "markers-only" ? 0 : (lagRecords ?? summary?.lagRecords ?? null);
+/** Apache Kafka does not report where the records end, but a summary may have found that only markers are left. */
+const lagOf = ({ summary, lagRecords, isLagPartial }: Row): number | null =>
+  summary?.cause === "markers-only" && isLagPartial !== true ? 0 : lagRecords;
 
 function Status({ state, summary }: Row): VNode {
   const trouble = summary && TROUBLES[summary.cause];
@@ -50,7 +50,13 @@ function Status({ state, summary }: Row): VNode {
 
 const COLUMNS: readonly Column<Row>[] = [
   { label: "Group", cell: ({ id }) => <Name text={id} href={paths.group(id)} />, sortBy: ({ id }) => id },
-  { label: "Lag", cell: (row) => <Count value={lagOf(row)} />, sortBy: lagOf, isNumeric: true, widthRem: 6 },
+  {
+    label: "Lag",
+    cell: (row) => <Count value={lagOf(row)} isPartial={row.isLagPartial} />,
+    sortBy: lagOf,
+    isNumeric: true,
+    widthRem: 6,
+  },
   {
     label: "Lag in time",
     cell: ({ summary }) => (summary?.lagRecords === 0 ? null : <Duration ms={summary?.lagMs ?? null} />),

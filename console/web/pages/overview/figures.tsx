@@ -2,12 +2,10 @@
 import { signal } from "@preact/signals";
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect } from "preact/hooks";
-import type { ClusterState, GroupState, Sample } from "../../../api/cluster-state.ts";
+import type { ClusterState, GroupState, Sample, SampleFigure as Series } from "../../../api/cluster-state.ts";
 import { bytesText, countText, durationText } from "../../../api/format.ts";
 import { paths } from "../../lib/paths.ts";
 import { Bytes, Count, Name, Time } from "../../ui/values.tsx";
-
-type Series = Exclude<keyof Sample, "atMs">;
 
 /** The time under the pointer, which all plots share. */
 const cursorMs = signal<number | null>(null);
@@ -79,13 +77,14 @@ function Figure({ label, plot, series, detail }: FigureProps): VNode {
   const sample = atMs === null ? history.at(-1) : history.findLast((one) => one.atMs <= atMs + 2500);
   const isInGap = atMs !== null && atMs - (sample?.atMs ?? 0) > GAP_MS;
   const value = isInGap ? null : (sample?.[series] ?? null);
+  const amount = { value, isPartial: sample?.partial?.includes(series) };
   const highest = history.reduce((most, one) => Math.max(most, one[series] ?? 0), 0);
   const isBytes = series === "sizeBytes";
   return (
     <div class="card figure">
       <h2>{label}</h2>
       <div class="figure-value">
-        <strong>{isBytes ? <Bytes value={value} /> : <Count value={value} />}</strong>
+        <strong>{isBytes ? <Bytes {...amount} /> : <Count {...amount} />}</strong>
         <span class="muted">{atMs === null ? detail : <Time atMs={atMs} hasDate={false} />}</span>
       </div>
       <Sparkline plot={plot} series={series} highest={highest} />

@@ -18,6 +18,7 @@ const REFRESH_MS = 3000;
 interface Row {
   readonly group: GroupState;
   readonly lagRecords: number | null;
+  readonly isLagPartial: boolean | undefined;
   readonly failure: string | null;
 }
 
@@ -37,9 +38,9 @@ const COLUMNS: readonly Column<Row>[] = [
     isNumeric: true,
     widthRem: 10,
     sortBy: (row) => row.lagRecords,
-    cell: ({ lagRecords, failure }) =>
+    cell: ({ lagRecords, isLagPartial, failure }) =>
       failure === null ? (
-        <Count value={lagRecords} />
+        <Count value={lagRecords} isPartial={isLagPartial} />
       ) : (
         <span class="warning" title={printable(failure)}>
           not available
@@ -51,7 +52,7 @@ const COLUMNS: readonly Column<Row>[] = [
     isNumeric: true,
     widthRem: 10,
     sortBy: ({ group }) => group.lagRecords,
-    cell: ({ group }) => <Count value={group.lagRecords} />,
+    cell: ({ group }) => <Count value={group.lagRecords} isPartial={group.isLagPartial} />,
   },
 ];
 
@@ -70,10 +71,10 @@ export function GroupsTab({ topic: { name }, groups }: { topic: TopicState; grou
   const rows = useMemo(
     () =>
       groups.map((group): Row => {
-        const { lagRecords = null, failure = null } = lags.get(group.id) ?? {};
+        const { lagRecords = null, isLagPartial, failure = null } = lags.get(group.id) ?? {};
         return hasOneTopic(group)
-          ? { group, lagRecords: group.lagRecords, failure: null }
-          : { group, lagRecords, failure };
+          ? { group, lagRecords: group.lagRecords, isLagPartial: group.isLagPartial, failure: null }
+          : { group, lagRecords, isLagPartial, failure };
       }),
     [groups, lags],
   );
@@ -88,7 +89,7 @@ export function GroupsTab({ topic: { name }, groups }: { topic: TopicState; grou
   return (
     <>
       {problem !== null && <ProblemNotice problem={problem} onRetry={reload} />}
-      <p class="muted">Lag is approximate: transaction markers and compacted records count too.</p>
+      <p class="muted">Lag is approximate: transaction markers and compacted offsets between records count too.</p>
       <DataTable
         label="Groups that consume the topic"
         columns={COLUMNS}

@@ -68,7 +68,7 @@ function TopicFacts({ topic }: { topic: TopicState }): VNode {
     <Facts
       facts={[
         ["State", <HealthBadge key="state" health={topic.health} />],
-        ["Rate", <Count key="rate" value={topic.recordsPerSecond} per="s" />],
+        ["Rate", <Count key="rate" value={topic.recordsPerSecond} isPartial={topic.isRatePartial} per="s" />],
         ["Records (about)", <Count key="records" value={topic.records} />],
         [topic.isTiered ? "Local size per replica" : "Size per replica", <Bytes key="size" value={topic.sizeBytes} />],
         ...(topic.isTiered ? [["Remote size", <Bytes key="remote" value={topic.remoteBytes} />] as const] : []),

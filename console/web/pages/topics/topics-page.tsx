@@ -48,11 +48,10 @@ const COLUMNS: readonly Column<Row>[] = [
   numeric("Partitions", ({ topic }) => topic.partitions.length, count),
   numeric("Replicas", ({ topic }) => replicationFactorOf(topic), count),
   numeric("Records", ({ topic }) => topic.records, count),
-  numeric(
-    "Rate",
-    ({ topic }) => topic.recordsPerSecond,
-    (value) => <Count value={value} per="s" />,
-  ),
+  {
+    ...numeric("Rate", ({ topic }) => topic.recordsPerSecond, count),
+    cell: ({ topic }) => <Count value={topic.recordsPerSecond} isPartial={topic.isRatePartial} per="s" />,
+  },
   numeric(
     "Size",
     ({ topic }) => topic.sizeBytes,
