@@ -50,6 +50,8 @@ const ownFields: ReadonlySet<string> = new Set([
   "AlterPartitionReassignmentsRequest.throttleBytesPerSecond 10000",
   "AlterPartitionReassignmentsResponse.throttleBytesPerSecond 10000",
   "DescribeAclsResponse.resources.acls.tenant 10000",
+  "ListOffsetsRequest.topics.partitions.recordsFrom 10000",
+  "ListOffsetsResponse.topics.partitions.recordsEnd 10000",
   "WriteTxnMarkersRequest.markers.mustSync 10000",
   "WriteTxnMarkersRequest.markers.topics.stamp 10000",
   "WriteTxnMarkersResponse.markers.topics.partitions.position 10000",
