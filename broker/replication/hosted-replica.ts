@@ -19,7 +19,7 @@ export type ReplicaLog = Pick<
 > & {
   readonly producers: Pick<
     Replica["log"]["producers"],
-    "describe" | "has" | "hasOpenTransaction" | "openTransactionOf" | "lastOffsetOf"
+    "describe" | "has" | "hasMarkers" | "hasOpenTransaction" | "openTransactionOf" | "lastOffsetOf"
   >;
 };
 

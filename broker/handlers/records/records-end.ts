@@ -40,14 +40,22 @@ export async function findRecordsEnd(replica: HostedReplica, search: Search): Pr
   const results = known.get(replica)?.epoch === epoch ? known.get(replica)! : { epoch };
   known.set(replica, results);
   const before = results[upTo];
+  const { log } = replica;
+  // Only the first search of a leader epoch reads a log without transactions, which may end with an older marker.
+  if (!log.producers.hasMarkers && before !== undefined && before.to < end) return end;
   let gap: Gap = { from: end, to: end, isComplete: false };
   for (let span = 1; ; span = Math.min(4 * span, SPAN_MAX)) {
     if (before !== undefined && !gap.isComplete && before.from <= gap.from && gap.from <= before.to) {
       gap = { ...before, to: end };
     }
-    const floor = Math.max(search.from, replica.log.logStart);
+    // A download from the object store is worth its cost only if the log is known to have markers.
+    const floor = Math.max(search.from, log.logStart, log.producers.hasMarkers ? 0 : log.localStart);
     if (gap.isComplete || gap.from <= floor || !search.hasTime()) break;
-    const longer = await extended(replica, gap, { from: Math.max(floor, gap.from - span), upTo });
+    const longer = await extended(replica, gap, {
+      from: Math.max(floor, gap.from - span),
+      upTo,
+      hasTime: search.hasTime,
+    });
     if (longer === null) break;
     gap = longer;
   }
@@ -55,14 +63,15 @@ export async function findRecordsEnd(replica: HostedReplica, search: Search): Pr
   return gap.from as Offset;
 }
 
-/** Reads the batches from `from` to the gap. Null if they cannot be read now. */
+/** Reads the batches from `from` to the gap. Null if they cannot be read now, or not in time. */
 async function extended(
   replica: HostedReplica,
   gap: Gap,
-  { from, upTo }: { readonly from: number; readonly upTo: Isolation },
+  { from, upTo, hasTime }: Pick<Search, "from" | "hasTime"> & { readonly upTo: Isolation },
 ): Promise<Gap | null> {
   let result = { ...gap, from };
   for (let next = from; next < gap.from;) {
+    if (next > from && !hasTime()) return null;
     // A read returns at least one batch.
     const maxBytes = gap.from - next === 1 ? 1 : READ_BYTES;
     const read = await replica.read(next as Offset, { maxBytes, upTo, isUncounted: true });

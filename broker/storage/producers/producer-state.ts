@@ -132,6 +132,7 @@ export class ProducerStates {
   readonly #producers = new Map<number, Producer>();
   /** Null until the first transaction. */
   #transactions: OpenTransactions | null = null;
+  #hasMarkers = false;
   #gap: StateGap | null = null;
   #recorded: RecordedUpdate[] | null = null;
 
@@ -145,6 +146,7 @@ export class ProducerStates {
         if (!isAfterRemembered(producer, batch.lastOffset)) return null;
         if (batch.lastSequence >= 0) remember(producer, batch);
         producer.coordinatorEpoch = coordinatorEpoch;
+        states.#hasMarkers ||= coordinatorEpoch !== NO_COORDINATOR;
         if (openSince >= 0) open.push({ producer, since: openSince });
       }
     }
@@ -206,6 +208,11 @@ export class ProducerStates {
     let count = 0;
     for (const { batches } of this.#producers.values()) count += Math.max(1, batches.length / FIELDS);
     return count;
+  }
+
+  /** Whether a marker is known: one was appended to this state, or had ended a transaction of a restored producer. */
+  get hasMarkers(): boolean {
+    return this.#hasMarkers;
   }
 
   get hasOpenTransaction(): boolean {
@@ -334,6 +341,7 @@ export class ProducerStates {
   ): AbortedTransaction | null {
     const marker = readEndMarker(bytes, at);
     if (marker === null) return null;
+    this.#hasMarkers = true;
     if (marker.coordinatorEpoch === FORGET_PRODUCERS_EPOCH) {
       this.expire({ nowMs, expirationMs: Number.NEGATIVE_INFINITY });
       return null;
