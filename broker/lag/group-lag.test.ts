@@ -5,7 +5,7 @@ import { sharePositions } from "./share-group-lag.ts";
 const at = (group: string, ...offsets: number[]): TopicPositions => {
   return { group, topic: "orders", positions: new Map(offsets.map((offset, partition) => [partition, { offset }])) };
 };
-const log = (end: number) => ({ start: 0, stable: end, end, stableRecordsEnd: end, recordsEnd: end });
+const log = (end: number) => ({ start: 0, stable: end, end, recordsEnd: end });
 const boundsOf = (...ends: number[]) => new Map([["orders", new Map(ends.map(log).entries())]]);
 const groups = [at("quick", 100, 50), at("slow", 10, 5)];
 

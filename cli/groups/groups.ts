@@ -106,7 +106,9 @@ export async function showGroup(id: string, options: GroupOptions): Promise<void
       return bounds && one.offset <= bounds.stable && bounds.stable < bounds.end;
     });
     if (held.length > 0 && options.output === "table") {
-      warn(`the lag ends at an open transaction in ${partitionNames(held)}; see \`tidemark transactions list --open\``);
+      warn(
+        `the lag includes an open transaction in ${partitionNames(held)}; see \`tidemark transactions list --open\``,
+      );
     }
     if (unknown.length > 0) throw new TidemarkError("PEER_UNREACHABLE", `group ${id}: ${unknown.join("; ")}`);
   });

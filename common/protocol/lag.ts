@@ -9,8 +9,6 @@ export interface LagBounds {
   readonly stable: number;
   /** The high watermark. */
   readonly end: number;
-  /** The offset after the last committed record below `stable`. It is `stable` if the leader does not report it. */
-  readonly stableRecordsEnd: number;
   /** The offset after the last record below `end`. It is `end` if the leader does not report it. */
   readonly recordsEnd: number;
 }
@@ -27,12 +25,11 @@ export const offsetsFrom = (offset: number, { start, end }: { readonly start: nu
   Math.max(0, end - Math.max(offset, start));
 
 /**
- * The offsets from a group's position to the last record that it can read. An open transaction ends the readable
- * records, unless the group has passed its start, which shows that the group reads uncommitted records.
+ * The offsets from a group's position to the partition's last record. The records from the start of an open transaction
+ * count too: a group that waits for a hanging transaction has not caught up, and its isolation level is not known.
  */
 export function partitionLag({ offset, lag = -1 }: GroupPosition, bounds: LagBounds): number {
-  const end = offset > bounds.stable ? bounds.recordsEnd : bounds.stableRecordsEnd;
-  const distance = offsetsFrom(offset, { start: bounds.start, end });
+  const distance = offsetsFrom(offset, { start: bounds.start, end: bounds.recordsEnd });
   return lag < 0 ? distance : Math.min(lag, distance);
 }
 
@@ -59,13 +56,14 @@ export async function readLagBounds(
 ): Promise<(LagBounds | number)[]> {
   const byTopic = Map.groupBy(queries, ({ topic }) => topic);
   const ask = async (timestamp: number, isolationLevel: number) => {
+    const searches = timestamp === LATEST && isolationLevel === 0;
     const topics = Array.from(byTopic, ([name, ofTopic]) => ({
       name,
       partitions: ofTopic.map(({ partition, from }) => ({
         partitionIndex: partition as PartitionIndex,
         currentLeaderEpoch: NO_EPOCH,
         timestamp,
-        recordsFrom: timestamp === LATEST ? (Math.min(from, Number.MAX_SAFE_INTEGER) as Offset) : NO_OFFSET,
+        recordsFrom: searches ? (Math.min(from, Number.MAX_SAFE_INTEGER) as Offset) : NO_OFFSET,
       })),
     }));
     const response = await list({ replicaId: -1 as BrokerId, isolationLevel, topics, timeoutMs });
@@ -88,7 +86,6 @@ export async function readLagBounds(
     const [start, stable] = [starts[index]!, stables[index]!];
     const errorCode = end.errorCode || stable.errorCode || start.errorCode;
     if (errorCode !== 0) return errorCode;
-    const offsets = { start: start.offset, stable: stable.offset, end: end.offset };
-    return { ...offsets, stableRecordsEnd: stable.recordsEnd, recordsEnd: end.recordsEnd };
+    return { start: start.offset, stable: stable.offset, end: end.offset, recordsEnd: end.recordsEnd };
   });
 }

@@ -21,7 +21,7 @@ let browser: TestBrowser;
 let running: RunningConsole;
 let producer: Producer;
 
-/** Three committed records, their marker, a large aborted transaction, its marker, and an open transaction. */
+/** Three committed records, their marker, a large aborted transaction, and its marker. */
 async function writePayments(): Promise<void> {
   const kafka = new Kafka({ brokers: [...site.access.brokers], logLevel: logLevel.NOTHING, retry: { retries: 20 } });
   producer = kafka.producer({ transactionalId: "checkout", transactionTimeout: 600_000, maxInFlightRequests: 1 });
@@ -38,7 +38,6 @@ async function writePayments(): Promise<void> {
   };
   await (await write(2, 1)).commit();
   await (await write(300, 1, 300)).abort();
-  await write(4);
 }
 
 beforeAll(async () => {
@@ -90,10 +89,19 @@ test("the list, the topic, the group's page, the command and the metric agree on
     expect([id, partitions.reduce((sum, one) => sum + Number(one.lag), 0)]).toEqual([id, lag]);
     await until(`${id} has its lag`, async () => (await metricOf("group_lag_records", id, [0, 1])) === lag);
   }
+});
+
+test("a group that waits for an open transaction has a lag until the transaction is aborted", async () => {
+  const list = await browser.open(running, { path: "groups" });
+  const transaction = await producer.transaction();
+  await transaction.send({ topic: "payments", messages: [{ value: "open" }] });
+  await expectText(cellOf(list, "done", 1), /^604$/);
   const { out, err } = await site.told("groups", "show", "done");
-  expect(out).toMatch(/^payments +0 +3 +610 +0 +-$/m);
-  expect(err).toContain("the lag ends at an open transaction in payments-0");
+  expect(out).toMatch(/^payments +0 +3 +607 +604 +-$/m);
+  expect(err).toContain("the lag includes an open transaction in payments-0");
   expect((await site.told("transactions", "list", "--open")).out).toContain("checkout");
+  await transaction.abort();
+  await expectText(cellOf(list, "done", 1), /^0$/);
 });
 
 test("while a partition is offline, a lag is a minimum or unknown, and never 0", async () => {

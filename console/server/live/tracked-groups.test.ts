@@ -8,7 +8,7 @@ let groups: TrackedGroups;
 
 beforeEach(() => {
   groups = new TrackedGroups();
-  const lagBounds = { start: 10, stable: 100, end: 100, stableRecordsEnd: 100, recordsEnd: 100 };
+  const lagBounds = { start: 10, stable: 100, end: 100, recordsEnd: 100 };
   for (const partition of orders.partitions) Object.assign(partition, { endOffset: 100, lagBounds });
 });
 
