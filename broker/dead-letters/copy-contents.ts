@@ -5,6 +5,7 @@ import { decompressInline } from "#protocol/records/compression.ts";
 import { withDecompressed } from "#protocol/records/compression-in-threads.ts";
 import {
   BATCH_HEADER_BYTES,
+  baseOffsetOf,
   batchPositions,
   compressionOf,
   isControl,
@@ -33,7 +34,7 @@ export async function copyContents(
   if (read.kind === "refused") {
     const hasExpired = read.errorCode === kafkaErrors.OFFSET_OUT_OF_RANGE && from < read.logStart;
     if (!hasExpired) return { cause: "SourceUnreadable", detail: kafkaErrorName(read.errorCode) };
-    letters.addHeadersBelow(read.logStart);
+    letters.addHeadersBelow(read.logStart, "SourceDeleted");
     return null;
   }
   for (const chunk of read.chunks) {
@@ -41,8 +42,9 @@ export async function copyContents(
       if (letters.next === null) return null;
       const end = lastOffsetOf(chunk, at) + 1;
       if (end <= letters.next) continue;
+      letters.addHeadersBelow(baseOffsetOf(chunk, at), "SourceDeleted");
       if (!isControl(chunk, at)) await copyBatch(letters, chunk.subarray(at, at + sizeBytesOf(chunk, at)), slices);
-      letters.addHeadersBelow(end);
+      letters.addHeadersBelow(end, "SourceDeleted");
     }
   }
   return letters.count > 0 ? null : { cause: "SourceUnreadable", detail: "the records have not been downloaded yet" };
@@ -57,8 +59,12 @@ async function copyBatch(letters: LetterBatch, batch: Uint8Array, slices: TimeSl
   } catch (error) {
     // Brokers store compressed batches without decompressing them, so a producer can have stored any bytes.
     if (!isMalformed(error)) throw error;
+    addMalformed(letters, batch);
   }
 }
+
+const addMalformed = (letters: LetterBatch, batch: Uint8Array): void =>
+  letters.addHeadersBelow(lastOffsetOf(batch, 0) + 1, "SourceMalformed");
 
 function* copyRecords(
   letters: LetterBatch,
@@ -67,8 +73,8 @@ function* copyRecords(
   let count = 0;
   for (const record of recordsIn(records, { bytes: batch, at: 0 })) {
     // A malformed offset must not cost the records of later batches their contents.
-    if (record.offset > lastOffsetOf(batch, 0)) return;
-    letters.addHeadersBelow(record.offset);
+    if (record.offset > lastOffsetOf(batch, 0)) return addMalformed(letters, batch);
+    letters.addHeadersBelow(record.offset, "SourceDeleted");
     if (letters.next === null) return;
     if (record.offset === letters.next) letters.add(record);
     if (++count % RECORDS_PER_STEP === 0) yield;

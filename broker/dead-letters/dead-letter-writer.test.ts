@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { Offset, PartitionEpoch } from "#base/ids.ts";
+import { topicIdText } from "#base/topic-id-text.ts";
 import {
   DEAD_LETTER_COPY_KEY,
   DEAD_LETTER_CREATE_KEY,
@@ -20,6 +21,7 @@ import { KEY, LetterScene, OPT_IN } from "./testing/letter-scene.ts";
 const { accept, release, reject, gap } = acknowledgeTypes;
 const COPIES = { [DEAD_LETTER_COPY_KEY]: "true" };
 const DROPPED = "__dlq.errors.dropped";
+const REASON = "__dlq.errors.dropped.reason";
 /** Long enough for a wait to be reported, and for a retry after the longest backoff. */
 const RETRIES_MS = 20_000;
 
@@ -31,6 +33,8 @@ function begin(...options: ConstructorParameters<typeof LetterScene>): void {
 
 const headersOf = (...pairs: (readonly [string, string | null])[]): { key: string; value: string | null }[] =>
   pairs.map(([key, value]) => ({ key, value }));
+
+const reasons = (): unknown[] => scene.letters.map(({ headers }) => headers[REASON]);
 
 function rejectBatchesAbove(sizeBytes: number): void {
   const { ask } = scene.broker;
@@ -60,11 +64,12 @@ test("dead letters wait while their topic's tenant is above its storage budget",
 });
 
 describe("a dead letter", () => {
-  test("of a rejected record has Kafka's headers, and no contents by default", async () => {
+  test("of a rejected record has Kafka's headers, the id of its topic, and no contents by default", async () => {
     begin();
     scene.addTopic();
     await scene.reject(["a"]);
     const headers = {
+      "__dlq.errors.topic.id": topicIdText(KEY.topicId),
       "__dlq.errors.topic": "t",
       "__dlq.errors.partition": "0",
       "__dlq.errors.offset": "0",
@@ -139,8 +144,9 @@ describe("a dead letter", () => {
     const [bare, copied] = scene.destination!.kept.map(({ bytes }) =>
       [...recordsOf(bytes)][0]!.headers.map(({ key, value }) => `${key}=${value && Buffer.from(value)}`),
     );
-    expect([bare?.length, copied?.length]).toEqual([6, 9]);
-    expect(copied?.slice(0, 4)).toEqual(["b=1", "a=null", "b=", "__dlq.errors.topic=t"]);
+    expect([bare?.length, copied?.length]).toEqual([7, 10]);
+    const id = `__dlq.errors.topic.id=${topicIdText(KEY.topicId)}`;
+    expect(copied?.slice(0, 5)).toEqual(["b=1", "a=null", "b=", id, "__dlq.errors.topic=t"]);
   });
 
   test("keeps the bytes of a header name that is not UTF-8", async () => {
@@ -185,6 +191,7 @@ describe("a dead letter", () => {
         [null, null, [], "value"],
         ["k", "b", ["trace"], undefined],
       ]);
+      expect(reasons()).toEqual(["RecordTooLarge", "RecordTooLarge", "RecordTooLarge", undefined]);
     },
   );
 
@@ -216,6 +223,7 @@ describe("a dead letter", () => {
     scene.addTopic();
     await scene.pass(RETRIES_MS);
     expect(scene.letters.map(({ value }) => value)).toEqual([null, "b"]);
+    expect(reasons()).toEqual(["SourceMalformed", undefined]);
   });
 
   test("has only headers if the record expires while it waits, or while a member has it", async () => {
@@ -236,6 +244,7 @@ describe("a dead letter", () => {
       [0, 1, 3],
       [null, null, "d"],
     ]);
+    expect(reasons()).toEqual(["SourceDeleted", "SourceDeleted", undefined]);
     expect(await scene.start()).toBe(4);
   });
 
@@ -387,6 +396,7 @@ describe("the permissions of the principal who named the topic", () => {
     scene.allow(["WRITE", "dlq.g"], ["READ", "t"]);
     await scene.reject(["b"]);
     expect(scene.letters).toMatchObject([{ key: null, value: null }, { value: "b" }]);
+    expect(reasons()).toEqual(["ReadNotAuthorized", undefined]);
     expect(scene.broker.lines.filter(({ level }) => level === "warn")).toMatchObject([
       { fields: { principal: "User:ann", operation: "READ", resource: "TOPIC t", api: "DeadLetters" } },
     ]);

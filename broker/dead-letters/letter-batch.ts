@@ -1,13 +1,16 @@
 import { assert } from "#base/assert.ts";
 import type { Offset } from "#base/ids.ts";
+import { type DropReason, letterHeaders } from "#contract/dead-letter-headers.ts";
 import { BATCH_HEADER_BYTES } from "#protocol/records/record-batch.ts";
 import { HEADERS_MAX } from "#protocol/records/record-batch-records.ts";
 import { RecordBatchWriter, recordBytesMax, type WrittenRecord } from "#protocol/records/record-batch-writer.ts";
 import { type RecordRun, recordStates } from "../groups/share/delivery/record-runs-state.ts";
-import { contentsOf, type Extent, letterHeader, type SourceRecord } from "./letter-contents.ts";
+import { contentsOf, type Extent, letterHeader, reasonHeader, type SourceRecord } from "./letter-contents.ts";
 
 export interface LetterOrigin {
   readonly topic: string;
+  /** As Kafka prints it. */
+  readonly topicId: string;
   readonly partition: number;
   readonly group: string;
   readonly nowMs: number;
@@ -57,17 +60,20 @@ export class LetterBatch {
     return this.#writer.count;
   }
 
-  /** Adds letters without contents for the records below `end`, as far as they fit. */
-  addHeadersBelow(end: number): void {
-    while (this.#next !== null && this.#next < end) this.add(NO_CONTENTS);
+  /**
+   * Adds letters without contents for the records below `end`, as far as they fit.
+   * @param reason  Null if the group does not ask for contents.
+   */
+  addHeadersBelow(end: number, reason: DropReason | null): void {
+    while (this.#next !== null && this.#next < end) this.add(NO_CONTENTS, reason);
   }
 
   /** Adds the letter for `next`, or completes the batch if it does not fit. */
-  add(record: SourceRecord): void {
+  add(record: SourceRecord, reason: DropReason | null = null): void {
     const [offset, run] = [this.#next, this.#runs[this.#runIndex]];
     if (offset === null || run === undefined) return;
     const { batchBytesMax, lettersMax } = this.#limits;
-    const letter = this.#letterOf(record, this.#headersOf(offset, run));
+    const letter = this.#letterOf(record, this.#headersOf(offset, run, reason));
     const sizeBytes = this.#writer.sizeBytes + recordBytesMax(letter);
     if (this.count >= lettersMax || (this.count > 0 && sizeBytes > Math.min(batchBytesMax, BATCH_BYTES))) {
       this.#next = null;
@@ -92,9 +98,11 @@ export class LetterBatch {
     return letter;
   }
 
-  #headersOf(offset: Offset, run: RecordRun): WrittenRecord["headers"] {
-    const { topic, partition, group } = this.#origin;
+  #headersOf(offset: Offset, run: RecordRun, reason: DropReason | null): WrittenRecord["headers"] {
+    const { topic, topicId, partition, group } = this.#origin;
     return [
+      ...(reason === null ? [] : [reasonHeader(reason)]),
+      letterHeader(letterHeaders.topicId, topicId),
       letterHeader("topic", topic),
       letterHeader("partition", partition),
       letterHeader("offset", offset),

@@ -1,3 +1,4 @@
+import { type DropReason, LETTER_HEADER_PREFIX, letterHeaders } from "#contract/dead-letter-headers.ts";
 import { SCHEMA_ID_HEADERS } from "#contract/schema-id-headers.ts";
 import type { OpenedRecord, RecordHeader } from "#protocol/records/record-batch-records.ts";
 import type { WrittenRecord } from "#protocol/records/record-batch-writer.ts";
@@ -9,19 +10,20 @@ export type Contents = Pick<WrittenRecord, "key" | "value" | "headers">;
 export const EXTENTS = ["all", "decodable", "nothing"] as const;
 export type Extent = (typeof EXTENTS)[number];
 
-const PREFIX = "__dlq.errors.";
-
 export const letterHeader = (name: string, value: string | number): WrittenRecord["headers"][number] => ({
-  key: Buffer.from(PREFIX + name),
+  key: Buffer.from(LETTER_HEADER_PREFIX + name),
   value: Buffer.from(String(value)),
 });
+
+export const reasonHeader = (reason: DropReason): WrittenRecord["headers"][number] =>
+  letterHeader(letterHeaders.dropReason, reason);
 
 const isSchemaId = ({ key }: RecordHeader): boolean => key === SCHEMA_ID_HEADERS.key || key === SCHEMA_ID_HEADERS.value;
 
 /** What a letter copies of `record`. The header `__dlq.errors.dropped` names the parts that `extent` omits. */
 export function contentsOf(record: SourceRecord, extent: Extent): Contents {
   // A replayed letter has the headers of its earlier failure, which would contradict the new ones.
-  const all = record.headers.filter(({ key }) => !key.startsWith(PREFIX));
+  const all = record.headers.filter(({ key }) => !key.startsWith(LETTER_HEADER_PREFIX));
   const kept = extent === "all" ? all : extent === "decodable" ? all.filter(isSchemaId) : [];
   const { key, value } = extent === "nothing" ? { key: null, value: null } : record;
   const dropped = [
@@ -33,6 +35,8 @@ export function contentsOf(record: SourceRecord, extent: Extent): Contents {
     key: one.keyBytes ?? Buffer.from(one.key),
     value: one.value,
   }));
-  if (dropped.length > 0) headers.push(letterHeader("dropped", dropped.join(",")));
+  if (dropped.length > 0) {
+    headers.push(letterHeader(letterHeaders.dropped, dropped.join(",")), reasonHeader("RecordTooLarge"));
+  }
   return { key, value, headers };
 }

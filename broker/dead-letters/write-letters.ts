@@ -1,3 +1,5 @@
+import { topicIdText } from "#base/topic-id-text.ts";
+import type { DropReason } from "#contract/dead-letter-headers.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { isLimitedByBudget, isOverBudget } from "#contract/tenant-storage.ts";
 import type { BrokerContext } from "../context/context.ts";
@@ -20,6 +22,8 @@ interface Attempt {
   readonly topic: TopicRow;
   readonly lane: string;
   readonly copies: boolean;
+  /** Why the letters have no contents although the group asks for them. */
+  readonly dropReason: DropReason | null;
   readonly lettersMax: number;
   readonly extents: readonly Extent[];
 }
@@ -54,6 +58,7 @@ export async function writeLetters(
     topic,
     lane,
     copies,
+    dropReason: shareDeadLetterCopyEnable && !copies ? "ReadNotAuthorized" : null,
     lettersMax: LETTERS_MAX,
     extents: EXTENTS,
   });
@@ -61,17 +66,17 @@ export async function writeLetters(
 
 async function writeBatch(broker: BrokerContext, attempt: Attempt): Promise<number | Obstacle> {
   const { author, source, sourceTopic, topic, lane, copies, lettersMax, extents } = attempt;
-  const { group, partition } = source.key;
+  const { group, topicId, partition } = source.key;
   const { maxMessageBytes, segmentBytes, recordBytesMax } = broker.topicConfig(topic);
   const letters = new LetterBatch(
     source.awaitingLetters,
-    { topic: sourceTopic, partition, group, nowMs: Math.floor(broker.clock.now()) },
+    { topic: sourceTopic, topicId: topicIdText(topicId), partition, group, nowMs: Math.floor(broker.clock.now()) },
     { batchBytesMax: Math.min(maxMessageBytes, segmentBytes), recordBytesMax, lettersMax, extents },
   );
   if (copies) {
     const unreadable = await copyContents(letters, { replica: source.replica, slices: broker.slices });
     if (unreadable !== null) return unreadable;
-  } else letters.addHeadersBelow(Number.POSITIVE_INFINITY);
+  } else letters.addHeadersBelow(Number.POSITIVE_INFINITY, attempt.dropReason);
   if (letters.count === 0) return 0;
   const records = letters.bytes();
   const obstacle = await produceLetters(broker, { topic, partition: partition % topic.partitionCount, records, lane });

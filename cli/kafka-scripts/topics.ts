@@ -1,5 +1,6 @@
 /* kafka-topics.sh. Scripts search its output, so the lines have Kafka's format. */
 import { TidemarkError } from "#base/errors.ts";
+import { topicIdText } from "#base/topic-id-text.ts";
 import type { AdminClient } from "../../client/admin/admin-client.ts";
 import { configsOf } from "../../client/admin/config-requests.ts";
 import { requestTopic } from "../../client/admin/topic-requests.ts";
@@ -75,7 +76,7 @@ async function description(client: AdminClient, { name, topicId, partitions }: T
     .map((config) => `${config.name}=${config.value}`);
   const summary = [
     `Topic: ${name}`,
-    `TopicId: ${Buffer.from(topicId, "hex").toString("base64url")}`,
+    `TopicId: ${topicIdText(topicId)}`,
     `PartitionCount: ${partitions.length}`,
     `ReplicationFactor: ${partitions[0]?.replicaNodes.length ?? 0}`,
     `Configs: ${configs.join()}`,

@@ -1,4 +1,5 @@
 import { type TopicId, topicId } from "#base/ids.ts";
+import { topicIdText } from "#base/topic-id-text.ts";
 import { EPOCHS_NAME } from "./file-names.ts";
 
 const utf8 = new TextDecoder();
@@ -8,7 +9,7 @@ const utf8 = new TextDecoder();
  * as URL-safe base64 of its 16 bytes.
  */
 export function encodePartitionMetadata(id: TopicId): Uint8Array {
-  return new TextEncoder().encode(`version: 0\ntopic_id: ${Buffer.from(id, "hex").toString("base64url")}\n`);
+  return new TextEncoder().encode(`version: 0\ntopic_id: ${topicIdText(id)}\n`);
 }
 
 /** Whether the files of a partition directory show that its `partition.metadata` was synced. */

@@ -23,10 +23,17 @@ const CLUSTER: Resource = { type: "BROKER", name: "" };
 /** Both systems have a broker with this id. */
 const BROKER: Resource = { type: "BROKER", name: "1" };
 
-/** Separates the headers that precede Kafka's six from a printed dead letter, so that the rest must equal Kafka's. */
-function splitLetter(line: string): { letter: string; others: string } {
+const TOPIC_ID_HEADER = /__dlq\.errors\.topic\.id=[\w-]{22}, (?=__dlq\.errors\.topic=)/;
+
+/**
+ * Separates the headers that precede Kafka's six from a printed dead letter, so that the rest must equal Kafka's.
+ * `others` omits the topic id, which is random.
+ */
+function splitLetter(printed: string): { letter: string; others: string; hasTopicId: boolean } {
+  const line = printed.replace(TOPIC_ID_HEADER, "");
   const [from, to] = [line.indexOf("[") + 1, line.indexOf("__dlq.errors.topic=")];
-  return { letter: line.slice(0, from) + line.slice(to), others: line.slice(from, to).replace(/, $/, "") };
+  const others = line.slice(from, to).replace(/, $/, "");
+  return { letter: line.slice(0, from) + line.slice(to), others, hasTopicId: line !== printed };
 }
 
 /** The steps of the comparison, for one system. */
@@ -93,9 +100,10 @@ export class Steps {
     await this.#configure("small", { [TOPIC_NAME]: "dlq.small", [COPY]: true });
     await session.note("small: acknowledge", this.#call("acknowledge", "small", "large", 1));
     await this.#untilArchived("small", 1);
-    const { letter, others } = splitLetter(await this.#call("read", "dlq.small"));
+    const { letter, others, hasTopicId } = splitLetter(await this.#call("read", "dlq.small"));
     await session.note("small: dead letters", letter);
     await session.note("small: other headers", others);
+    await session.note("small: has a topic id", String(hasTopicId));
 
     await this.#consumeOrders("missing", { [TOPIC_NAME]: "dlq.missing" });
     if (!this.#system.waitsForTopic) await this.#untilArchived("missing");

@@ -1,6 +1,7 @@
 import type { AttemptStamp } from "#base/attempt-fence.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicId } from "#base/ids.ts";
+import { topicIdText } from "#base/topic-id-text.ts";
 import { type CoordinatorTopic, LedPartitions } from "../../../coordination/led-partitions.ts";
 import type { ShareKey } from "../delivery/share-state-store.ts";
 import type { ShareEvent } from "./share-state.ts";
@@ -55,4 +56,4 @@ export class ShareCoordinator {
 
 /** The key by which clients find the coordinator, in Kafka's format: the topic id is in Base64. */
 export const coordinatorKeyOf = ({ group, topicId, partition }: ShareKey): string =>
-  `${group}:${Buffer.from(topicId, "hex").toString("base64url")}:${partition}`;
+  `${group}:${topicIdText(topicId)}:${partition}`;
