@@ -12,6 +12,7 @@ import { GroupReader } from "../../client/consumer/group-reader.ts";
 import type { ReadRecord } from "../../client/consumer/read-record.ts";
 import type { Encoding } from "../../client/consumer/json-line.ts";
 import { closedOutputCheck } from "./closed-output.ts";
+import { LetterWarnings } from "./letter-warnings.ts";
 import { type DecodingOptions, type Decodings, RecordDecoder } from "./record-decoding.ts";
 import { type Formatter, formatter, hasFields, isPrinted } from "./record-format.ts";
 import { filtersOf, RecordSelector } from "./record-selector.ts";
@@ -80,6 +81,7 @@ class Printer {
   readonly #recordsMax: number;
   readonly #startedAtMs = performance.now();
   readonly #line = new StatusLine();
+  readonly #letters = new LetterWarnings((text) => this.#line.say(`tidemark: warning: ${text}`));
   #lastPrint = Promise.resolve(0);
   records = 0;
   bytes = 0;
@@ -147,6 +149,7 @@ class Printer {
   }
 
   #formatted(record: ReadRecord, decodings?: Decodings): Buffer {
+    this.#letters.check(record);
     try {
       return this.#format(record, decodings);
     } catch (cause) {

@@ -6,6 +6,7 @@ import { addSchemaIds, emptySchemaIds } from "../../client/schemas/schema-ids.ts
 import type { CodecName } from "../terminal/command-options.ts";
 import type { PartitionerName } from "../terminal/partitioner-option.ts";
 import { bytesText, counted } from "../terminal/units.ts";
+import { LetterCheck } from "./letter-check.ts";
 import { hasCleanupPolicy, limitOf, type TargetTopic } from "./target-topic.ts";
 
 const BATCH_BYTES_MAX = 512 * 1024;
@@ -48,6 +49,7 @@ export class CopyPlan {
   readonly #ranges = new Map<number, PlannedRange>();
   /** The hashes that put every key into its source partition. */
   readonly #sourceHashes = new Set<KeyHash>(["java", "librdkafka"]);
+  readonly #letters: LetterCheck;
   #keyed = 0;
   #oldestMs = Number.POSITIVE_INFINITY;
   #newestMs = Number.NEGATIVE_INFINITY;
@@ -58,6 +60,7 @@ export class CopyPlan {
 
   constructor(settings: CopySettings) {
     this.settings = settings;
+    this.#letters = new LetterCheck(settings.target);
   }
 
   /** Sorted by partition. */
@@ -86,6 +89,7 @@ export class CopyPlan {
       if (record.key !== null) this.#addKey(record);
       if (sentSizeOf(copy) > batchBytes) this.#addLarge(record, copy);
       addSchemaIds(this.schemaIds, record);
+      this.#letters.add(record);
     }
   }
 
@@ -113,6 +117,7 @@ export class CopyPlan {
   *errors(nowMs: number): Generator<string> {
     const { target, partitioner, keepsTimestamps } = this.settings;
     const topic = `topic ${target.name}`;
+    yield* this.#letters.errors();
     if (partitioner === null && this.#keyed > 0) {
       const hint = this.#sourceHash === null ? "" : ` (the source's keys match ${this.#sourceHash})`;
       const remedy = `choose --partitioner java, librdkafka or same to match the producers of ${topic}`;
@@ -148,6 +153,7 @@ export class CopyPlan {
     const { target, partitioner, keepsTimestamps, sourcePartitionCount } = this.settings;
     const topic = `topic ${target.name}`;
     if (this.records === 0) yield "no record matches the selection";
+    yield* this.#letters.warnings();
     if (target.config === null) yield `the limits of ${topic} are not checked, because the user lacks DESCRIBE_CONFIGS`;
     if (
       keepsTimestamps &&

@@ -94,3 +94,36 @@ test.each([
 ])("the range %j is rejected", (options, text) => {
   expect(() => rangeOf(options, 1_700_000_000_000)).toThrow(text);
 });
+
+const TARGET_ID = "00".repeat(16);
+
+/** The errors and warnings of copying a dead letter without a key and a value to topic `t`. */
+function findingsFor(headers: Record<string, string>, more: Partial<ReadRecord> = {}): string[][] {
+  const all = Object.entries({ topic: "t", partition: "0", offset: "0", ...headers }).map(
+    ([name, text]) => [Buffer.from(`__dlq.errors.${name}`), Buffer.from(text)] as const,
+  );
+  const target = { name: "t", id: TARGET_ID, partitionCount: 6, config: new Map<string, string>() };
+  const plan = planOf([recordAt(0, { key: null, value: null, headers: all, ...more })], {}, { target });
+  return [[...plan.errors(NOW_MS)], [...plan.warnings(NOW_MS)]];
+}
+
+test("a dead letter that has lost its contents is not replayed to its source, but can be moved elsewhere", () => {
+  const dropped = { dropped: "value", "dropped.reason": "RecordTooLarge" };
+  expect(findingsFor(dropped)).toEqual([
+    [expect.stringContaining("the record was too large"), expect.stringContaining("--filter")],
+    [],
+  ]);
+  expect(findingsFor({ ...dropped, topic: "other" })).toEqual([[], []]);
+  expect(findingsFor(dropped, { topic: "t" })).toEqual([[], []]);
+});
+
+test("the preview of a replay warns about missing parts, and about a source topic with another id", () => {
+  const value = Buffer.from("v");
+  const warning = (text: string): unknown[] => [[], [expect.stringContaining(text)]];
+  expect(findingsFor({})).toEqual(warning("copy.record.enable"));
+  expect(findingsFor({ dropped: "headers", "dropped.reason": "RecordTooLarge" }, { value })).toEqual(
+    warning("without the record's headers"),
+  );
+  expect(findingsFor({ "topic.id": "B".repeat(22) }, { value })).toEqual(warning("source of 1 dead letter is gone"));
+  expect(findingsFor({ "topic.id": "A".repeat(22) }, { value })).toEqual([[], []]);
+});
