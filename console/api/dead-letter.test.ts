@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { deadLetterSource } from "./dead-letter.ts";
+import { deadLetterIn } from "./dead-letter.ts";
 
 const VALID = { topic: "mails", partition: "2", offset: "17", group: "mailers" };
 
@@ -12,8 +12,15 @@ function recordWith(...sets: readonly Record<string, string>[]) {
 }
 
 test("the last header of each name identifies the source record", () => {
-  const source = deadLetterSource(recordWith({ topic: "earlier" }, VALID));
-  expect(source).toEqual({ topic: "mails", partition: 2, offset: 17, group: "mailers" });
+  const source = deadLetterIn(recordWith({ topic: "earlier" }, VALID));
+  expect(source).toEqual({ topic: "mails", partition: 2, offset: 17, group: "mailers", topicId: null, omission: null });
+});
+
+test("a malformed topic id is ignored, and an unknown reason is not quoted", () => {
+  expect(deadLetterIn(recordWith(VALID, { "topic.id": "a&live=1", "dropped.reason": "constructor" }))).toMatchObject({
+    topicId: null,
+    omission: { text: "the record's contents; see the header __dlq.errors.dropped.reason" },
+  });
 });
 
 test.each([
@@ -25,10 +32,10 @@ test.each([
   { offset: "1&live=1" },
   { offset: "9007199254740992" },
 ])("a record with the header %j has no source", (invalid) => {
-  expect(deadLetterSource(recordWith(VALID, invalid))).toBeNull();
+  expect(deadLetterIn(recordWith(VALID, invalid))).toBeNull();
 });
 
 test("a record has no source if it lacks the headers, or if some of its headers are omitted", () => {
-  expect(deadLetterSource(recordWith())).toBeNull();
-  expect(deadLetterSource({ ...recordWith(VALID), headerCount: 201 })).toBeNull();
+  expect(deadLetterIn(recordWith())).toBeNull();
+  expect(deadLetterIn({ ...recordWith(VALID), headerCount: 201 })).toBeNull();
 });

@@ -8,6 +8,8 @@ export interface Problem {
     | "denied"
     | "read-only"
     | "not-found"
+    /** The topic has another id than the request names. */
+    | "gone"
     | "limit"
     /** Brokers or the schema registry do not respond. */
     | "unavailable"

@@ -159,6 +159,8 @@ export type PartitionerName = "java" | "librdkafka" | "same";
 
 interface RecordAddress extends RecordPosition {
   readonly topic: string;
+  /** As Kafka prints it. If the topic has another id, the request fails as `gone`. */
+  readonly topicId?: string | undefined;
 }
 
 interface Destination {
@@ -197,7 +199,7 @@ export interface RecordsApi {
     input: RecordQuery & { readonly extent: Extent };
     event: { readonly text: string } | (ScanProgress & { readonly exported: number });
   };
-  "records.describe": { input: RecordAddress; output: RecordDetail };
+  "records.describe": { input: RecordAddress; output: RecordDetail & { readonly topicId: string } };
   /** The stored bytes of a key or value, in pieces. */
   "records.download": {
     input: RecordAddress & { readonly part: "key" | "value" };

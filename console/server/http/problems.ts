@@ -9,6 +9,7 @@ const STATUSES: Readonly<Record<Problem["kind"], number>> = {
   denied: 403,
   "read-only": 403,
   "not-found": 404,
+  gone: 410,
   limit: 429,
   internal: 500,
   unavailable: 503,

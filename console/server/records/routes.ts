@@ -34,6 +34,7 @@ const fieldPath: Check = (value) => listUpTo(65, anyOf(text, index))(value) && p
 const columns = listUpTo(COLUMNS_MAX, fieldPath);
 const limit = countUpTo(ROWS_MAX);
 const position = { partition: index, offset: index };
+const address = { topic, topicId: optional(textUpTo(22)), ...position };
 const destination = { topic, partition: nullable(index), partitioner: optional(oneOf("java", "librdkafka", "same")) };
 const typedJson = object({ encoding: oneOf("schema"), text, schema: textUpTo(100), message: nullable(textUpTo(512)) });
 const typedBytes = nullable(anyOf(object({ encoding: oneOf("utf8", "hex", "base64"), text }), typedJson));
@@ -89,15 +90,11 @@ export const recordsRoutes: readonly Route[] = [
     limited(tailTopic, { budget: "tails" }),
   ),
   stream("records.export", object({ ...queryFields, extent }), limited(exportLines)),
-  query("records.describe", object({ topic, ...position }), limited(describeRecord)),
+  query("records.describe", object(address), limited(describeRecord)),
   // A download holds its whole record until the browser has read it.
-  stream("records.download", object({ topic, ...position, part }), limited(download, { weight: 6 })),
+  stream("records.download", object({ ...address, part }), limited(download, { weight: 6 })),
   query("records.subjects", object({ topic }), limited(subjectsOf)),
-  query("records.checkResend", object({ from: object({ topic, ...position }), topic }), limited(checkResend)),
+  query("records.checkResend", object({ from: object(address), topic }), limited(checkResend)),
   change("records.produce", object({ ...destination, key: typedBytes, value: typedBytes, headers }), produceRecord),
-  change(
-    "records.resend",
-    object({ from: object({ topic, ...position }), to: object(destination) }),
-    limited(resendRecord),
-  ),
+  change("records.resend", object({ from: object(address), to: object(destination) }), limited(resendRecord)),
 ];

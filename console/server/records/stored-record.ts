@@ -1,8 +1,7 @@
 import type { PartitionResponse } from "../../../client/consumer/fetch-request.ts";
 import { EARLIEST, LATEST } from "../../../client/topic-metadata.ts";
-import type { InputOf } from "../../api/api.ts";
+import type { InputOf, OutputOf } from "../../api/api.ts";
 import { ProblemError } from "../../api/problem.ts";
-import type { RecordDetail } from "../../api/records.ts";
 import type { RequestContext } from "../route.ts";
 import { runJob } from "./resources.ts";
 import { failureTexts, RETRY_BUDGET_MS, RETRY_MS, TopicSource } from "./topic-source.ts";
@@ -16,8 +15,14 @@ const FIRST_BATCH_ONLY = 1;
  * Fetches the batch with one offset, also of an open or aborted transaction, as the input of a worker's job.
  * @throws ProblemError
  */
-export async function fetchRecord({ topic, partition, offset }: RecordAddress, context: RequestContext) {
+export async function fetchRecord({ topic, topicId, partition, offset }: RecordAddress, context: RequestContext) {
   const source = await TopicSource.open(context, { topic, isCommittedOnly: false });
+  if (topicId !== undefined && topicId !== source.topicId) {
+    throw new ProblemError({
+      kind: "gone",
+      message: `the record is gone: topic ${topic} was deleted and created again`,
+    });
+  }
   source.partitions([partition]);
   const missing = (why: string): ProblemError =>
     new ProblemError({ kind: "not-found", message: `offset ${offset} of partition ${partition} ${why}` });
@@ -52,13 +57,20 @@ export async function fetchRecord({ topic, partition, offset }: RecordAddress, c
   const { highWatermark, visibleEnd } = committed;
   if (offset >= highWatermark) throw missing(`has not been written; the log ends before ${highWatermark}`);
   const isPending = offset >= visibleEnd;
-  return { job: { topic, offset, piece: isPending ? await fetch(false) : committed }, isPending };
+  return {
+    job: { topic, offset, piece: isPending ? await fetch(false) : committed },
+    isPending,
+    topicId: source.topicId,
+  };
 }
 
-export async function describeRecord(address: RecordAddress, context: RequestContext): Promise<RecordDetail> {
-  const { job, isPending } = await fetchRecord(address, context);
+export async function describeRecord(
+  address: RecordAddress,
+  context: RequestContext,
+): Promise<OutputOf<"records.describe">> {
+  const { job, isPending, topicId } = await fetchRecord(address, context);
   for (;;) {
     const detail = await runJob(context, { kind: "describe", ...job });
-    if (detail !== null) return isPending ? { ...detail, transaction: "pending" } : detail;
+    if (detail !== null) return { ...detail, topicId, transaction: isPending ? "pending" : detail.transaction };
   }
 }

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { kafkaErrors } from "#base/error-codes.ts";
+import { topicIdText } from "#base/topic-id-text.ts";
 import { type PartitionFetch, type PartitionResponse, sendFetch } from "../../../client/consumer/fetch-request.ts";
 import { KafkaError, kafkaErrorIn, reasonOf, throwIfPermanent } from "../../../client/errors.ts";
 import type { Address } from "../../../client/network/dial.ts";
@@ -64,6 +65,11 @@ export class TopicSource {
       await source.pause(RETRY_MS);
     }
     return source;
+  }
+
+  /** As Kafka prints it. */
+  get topicId(): string {
+    return topicIdText(this.#metadata!.id);
   }
 
   /** By partition; −1 without a leader. */

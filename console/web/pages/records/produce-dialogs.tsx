@@ -1,6 +1,7 @@
 import { Plus, X } from "lucide-preact";
-import type { VNode } from "preact";
+import type { ComponentChildren, VNode } from "preact";
 import { useId, useState } from "preact/hooks";
+import type { DeadLetter } from "#contract/dead-letter-headers.ts";
 import type { InputOf } from "../../../api/api.ts";
 import type { PartitionerName, RecordPosition, TypedBytes, TypedJson } from "../../../api/records.ts";
 import { cluster, topicNamed } from "../../lib/cluster.ts";
@@ -13,6 +14,8 @@ import { Field, Segmented, SelectField, TextField } from "../../ui/fields.tsx";
 import { Notice } from "../../ui/states.tsx";
 import { showDone } from "../../ui/toast-store.ts";
 import { produceCommand, resendCommand } from "./commands.ts";
+import { OmissionNotice } from "./dead-letter.tsx";
+import { type Draft, useRecordDraft } from "./record-draft.ts";
 import { integerOf } from "./view.ts";
 
 interface WriteDialogProps {
@@ -20,11 +23,9 @@ interface WriteDialogProps {
   readonly onWritten: (topic: string) => void;
 }
 
-interface Draft {
-  readonly encoding: TypedBytes["encoding"] | "schema" | "null";
-  readonly text: string;
-  readonly schema: string;
-  readonly message: string;
+export interface ResentRecord {
+  readonly from: InputOf<"records.resend">["from"];
+  readonly letter: DeadLetter | null;
 }
 
 interface PartProps {
@@ -48,7 +49,6 @@ const HASHES = [
 ] as const;
 const PARTITIONERS = [["", "Not chosen"], ...HASHES, ["same", "Same partition number"]] as const;
 const PARTITIONER_HINT = "Must match the topic's producers, or the key lands in another partition.";
-const EMPTY_DRAFT: Draft = { encoding: "utf8", text: "", schema: "latest", message: "" };
 const SUGGESTED_TOPICS_MAX = 100;
 /** A longer command is impractical to paste. */
 const COMMAND_LENGTH_MAX = 4000;
@@ -57,6 +57,19 @@ function finish({ onClose, onWritten }: WriteDialogProps, topic: string, { parti
   showDone(`Wrote offset ${offset} of partition ${partition} in ${topic}`);
   onClose();
   onWritten(topic);
+}
+
+/** Enter in a field would submit the form, and a record cannot be withdrawn. Only the button writes it. */
+function Fields({ children }: { children: ComponentChildren }): VNode {
+  const ignoreEnter = (event: KeyboardEvent): void => {
+    const isField = event.target instanceof HTMLInputElement || event.target instanceof HTMLSelectElement;
+    if (event.key === "Enter" && isField) event.preventDefault();
+  };
+  return (
+    <div class="stack" onKeyDown={ignoreEnter}>
+      {children}
+    </div>
+  );
 }
 
 const isPartition = (text: string): boolean => text.trim() === "" || integerOf(text.trim()) !== null;
@@ -69,6 +82,7 @@ function PartitionField(props: { value: string; onChange: (value: string) => voi
 }
 
 function SchemaFields({ name, draft, onChange, hasSubject }: PartProps & { hasSubject: boolean }): VNode | null {
+  if (draft.isNull) return null;
   if (draft.encoding === "schema") {
     return (
       <div class="produce-schema">
@@ -87,7 +101,7 @@ function SchemaFields({ name, draft, onChange, hasSubject }: PartProps & { hasSu
       </div>
     );
   }
-  if (!hasSubject || draft.encoding === "null") return null;
+  if (!hasSubject) return null;
   return (
     <Notice tone="warning">
       This topic's {name.toLowerCase()}s have a schema, and other bytes can stop its consumers. Select Schema to encode
@@ -98,7 +112,7 @@ function SchemaFields({ name, draft, onChange, hasSubject }: PartProps & { hasSu
 
 function BytesField({ name, draft, onChange }: PartProps): VNode {
   const id = useId();
-  const isNull = draft.encoding === "null";
+  const { isNull } = draft;
   return (
     <div class="field">
       <textarea
@@ -107,17 +121,17 @@ function BytesField({ name, draft, onChange }: PartProps): VNode {
         value={isNull ? "" : draft.text}
         placeholder={isNull ? (name === "Key" ? "No key" : "Null: a tombstone in a compacted topic") : undefined}
         spellcheck={false}
-        onInput={(event) =>
-          onChange({ ...draft, encoding: isNull ? "utf8" : draft.encoding, text: event.currentTarget.value })
-        }
+        onInput={(event) => onChange({ ...draft, isNull: false, text: event.currentTarget.value })}
       />
       <div class="row produce-label">
         <label for={id}>{name}</label>
         <Segmented
           label={`Encoding of the ${name.toLowerCase()}`}
-          value={draft.encoding}
+          value={isNull ? "null" : draft.encoding}
           options={ENCODINGS}
-          onChange={(encoding) => onChange({ ...draft, encoding })}
+          onChange={(encoding) =>
+            onChange(encoding === "null" ? { ...draft, isNull: true } : { ...draft, isNull: false, encoding })
+          }
         />
       </div>
     </div>
@@ -159,18 +173,16 @@ function HeaderFields({ headers, onChange }: { headers: Headers; onChange: (head
   );
 }
 
-function typedBytes({ encoding, text, schema, message }: Draft): TypedBytes | TypedJson | null {
+function typedBytes({ isNull, encoding, text, schema, message }: Draft): TypedBytes | TypedJson | null {
+  if (isNull) return null;
   if (encoding === "schema") return { encoding, text, schema: schema.trim(), message: message.trim() || null };
-  return encoding === "null" ? null : { encoding, text };
+  return { encoding, text };
 }
 
 export function ProduceDialog(props: WriteDialogProps & { topic: string }): VNode {
   const { topic } = props;
-  const [key, setKey] = useState<Draft>({ ...EMPTY_DRAFT, encoding: "null" });
-  const [value, setValue] = useState(EMPTY_DRAFT);
-  const [headers, setHeaders] = useState<Headers>([]);
-  const [partition, setPartition] = useState("");
-  const [partitioner, setPartitioner] = useState<PartitionerName>("java");
+  const { draft, isRestored, edit, discard } = useRecordDraft(topic);
+  const { key, value, headers, partition, partitioner } = draft;
   const subjects = useCall("records.subjects", { topic }).data;
   const record = {
     topic,
@@ -183,40 +195,77 @@ export function ProduceDialog(props: WriteDialogProps & { topic: string }): VNod
   const isShort = key.text.length + value.text.length <= COMMAND_LENGTH_MAX;
   // An empty key is rarely meant: all such records would go to one partition.
   const editKey = (next: Draft): void =>
-    setKey(next.text === "" && key.text !== "" && next.encoding !== "schema" ? { ...next, encoding: "null" } : next);
+    edit({ key: next.text === "" && key.text !== "" && next.encoding !== "schema" ? { ...next, isNull: true } : next });
+  const editValue = (next: Draft): void => edit({ value: next });
+  const onWritten = (to: string): void => {
+    discard();
+    props.onWritten(to);
+  };
   return (
     <FormDialog
       title={`Produce to ${topic}`}
       submitLabel="Produce"
       command={isShort ? produceCommand(record, currentSession().commandOptions) : null}
       canSubmit={isPartition(partition)}
+      extraAction={isRestored && <Button onClick={discard}>Discard draft</Button>}
       onClose={props.onClose}
-      onSubmit={async () => finish(props, topic, await call("records.produce", record))}
+      onSubmit={async () => finish({ ...props, onWritten }, topic, await call("records.produce", record))}
     >
-      <BytesField name="Key" draft={key} onChange={editKey} />
-      <SchemaFields name="Key" draft={key} onChange={setKey} hasSubject={subjects?.key ?? false} />
-      <BytesField name="Value" draft={value} onChange={setValue} />
-      <SchemaFields name="Value" draft={value} onChange={setValue} hasSubject={subjects?.value ?? false} />
-      <HeaderFields headers={headers} onChange={setHeaders} />
-      <PartitionField value={partition} onChange={setPartition} />
-      {record.key !== null && record.partition === null && (
-        <SelectField
-          label="Partitioner"
-          value={partitioner}
-          options={HASHES}
-          onChange={setPartitioner}
-          hint={PARTITIONER_HINT}
-        />
-      )}
+      <Fields>
+        <BytesField name="Key" draft={key} onChange={editKey} />
+        <SchemaFields name="Key" draft={key} onChange={editKey} hasSubject={subjects?.key ?? false} />
+        <BytesField name="Value" draft={value} onChange={editValue} />
+        <SchemaFields name="Value" draft={value} onChange={editValue} hasSubject={subjects?.value ?? false} />
+        <HeaderFields headers={headers} onChange={(next) => edit({ headers: next })} />
+        <PartitionField value={partition} onChange={(next) => edit({ partition: next })} />
+        {record.key !== null && record.partition === null && (
+          <SelectField
+            label="Partitioner"
+            value={partitioner}
+            options={HASHES}
+            onChange={(next) => edit({ partitioner: next })}
+            hint={PARTITIONER_HINT}
+          />
+        )}
+      </Fields>
     </FormDialog>
   );
 }
 
-export function ResendDialog(props: WriteDialogProps & { from: InputOf<"records.resend">["from"] }): VNode {
-  const { from } = props;
+/** Suggests the writable topics whose names contain `search`. */
+function TopicField(props: { value: string; search: string; onChange: (value: string) => void }): VNode {
+  const listId = useId();
+  const suggested = (cluster.value?.topics ?? [])
+    .filter(({ name, isInternal, mirror }) => !isInternal && !mirror && name.includes(props.search))
+    .slice(0, SUGGESTED_TOPICS_MAX);
+  return (
+    <>
+      <Field label="Topic">
+        {(control) => (
+          <input
+            {...control}
+            type="text"
+            list={listId}
+            value={props.value}
+            autocomplete="off"
+            spellcheck={false}
+            onInput={(event) => props.onChange(event.currentTarget.value)}
+          />
+        )}
+      </Field>
+      <datalist id={listId}>
+        {suggested.map(({ name }) => (
+          <option key={name} value={name} />
+        ))}
+      </datalist>
+    </>
+  );
+}
+
+export function ResendDialog(props: WriteDialogProps & ResentRecord): VNode {
+  const { from, letter } = props;
   const [typed, setTyped] = useState(topicNamed(from.topic)?.mirror ? "" : from.topic);
   const [partition, setPartition] = useState("");
-  const listId = useId();
   const [partitioner, setPartitioner] = useState<PartitionerName | "">("");
   const isSameTopic = typed.trim() === from.topic;
   const to = {
@@ -226,12 +275,6 @@ export function ResendDialog(props: WriteDialogProps & { from: InputOf<"records.
   };
   const check = useCall("records.checkResend", topicNamed(to.topic) ? { from, topic: to.topic } : null).data;
   const isComplete = to.topic !== "" && isPartition(partition);
-  const suggested = (cluster.value?.topics ?? [])
-    .filter(
-      ({ name, isInternal, mirror }) =>
-        !isInternal && !mirror && name.includes(to.topic === from.topic ? "" : to.topic),
-    )
-    .slice(0, SUGGESTED_TOPICS_MAX);
   return (
     <FormDialog
       title={`Resend offset ${from.offset} of partition ${from.partition}`}
@@ -242,39 +285,25 @@ export function ResendDialog(props: WriteDialogProps & { from: InputOf<"records.
       onSubmit={async () => finish(props, to.topic, await call("records.resend", { from, to }))}
     >
       <p>Writes a new record with the same key, value and headers, byte for byte, and the current time.</p>
-      <Field label="Topic">
-        {(control) => (
-          <input
-            {...control}
-            type="text"
-            list={listId}
-            value={typed}
-            autocomplete="off"
-            spellcheck={false}
-            onInput={(event) => setTyped(event.currentTarget.value)}
+      <OmissionNotice letter={letter} />
+      <Fields>
+        <TopicField value={typed} onChange={setTyped} search={isSameTopic ? "" : to.topic} />
+        {check?.warnings.map((warning) => (
+          <Notice key={warning} tone="warning">
+            The {warning}.
+          </Notice>
+        ))}
+        <PartitionField value={partition} onChange={setPartition} isKept={isSameTopic} />
+        {!isSameTopic && to.partition === null && (
+          <SelectField
+            label="Partitioner"
+            value={partitioner}
+            options={PARTITIONERS}
+            onChange={setPartitioner}
+            hint={PARTITIONER_HINT}
           />
         )}
-      </Field>
-      <datalist id={listId}>
-        {suggested.map(({ name }) => (
-          <option key={name} value={name} />
-        ))}
-      </datalist>
-      {check?.warnings.map((warning) => (
-        <Notice key={warning} tone="warning">
-          The {warning}.
-        </Notice>
-      ))}
-      <PartitionField value={partition} onChange={setPartition} isKept={isSameTopic} />
-      {!isSameTopic && to.partition === null && (
-        <SelectField
-          label="Partitioner"
-          value={partitioner}
-          options={PARTITIONERS}
-          onChange={setPartitioner}
-          hint={PARTITIONER_HINT}
-        />
-      )}
+      </Fields>
     </FormDialog>
   );
 }

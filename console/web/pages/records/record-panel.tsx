@@ -1,10 +1,11 @@
 import { ChevronDown, ChevronUp, ListFilter, Send } from "lucide-preact";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { deadLetterSource } from "../../../api/dead-letter.ts";
+import type { OutputOf } from "../../../api/api.ts";
+import { deadLetterIn } from "../../../api/dead-letter.ts";
 import { exact } from "../../../api/format.ts";
 import { COLUMNS_MAX, type FieldPath, type RecordDetail, type RecordPosition } from "../../../api/records.ts";
-import { setParameters } from "../../lib/location.ts";
+import { parameter, setParameters } from "../../lib/location.ts";
 import { paths } from "../../lib/paths.ts";
 import { whyBlocked } from "../../lib/session.ts";
 import { useCall } from "../../lib/use-call.ts";
@@ -15,10 +16,18 @@ import { Facts } from "../../ui/page.tsx";
 import { Loading, Notice, ProblemNotice } from "../../ui/states.tsx";
 import { Name, Time } from "../../ui/values.tsx";
 import { celPath, celString, narrowed } from "./cel-text.ts";
+import {
+  deadLetterFacts,
+  GoneSourceNotice,
+  goneEvidence,
+  OmissionNotice,
+  sourceClaimOf,
+  UnverifiedSourceNotice,
+} from "./dead-letter.tsx";
 import { FieldPreview } from "./field-preview.tsx";
 import { FieldSection } from "./field-section.tsx";
 import type { FieldActions } from "./json-view.tsx";
-import { ResendDialog } from "./produce-dialogs.tsx";
+import { ResendDialog, type ResentRecord } from "./produce-dialogs.tsx";
 import { markedText } from "./record-list.tsx";
 import { columnsParameter, positionText, type View } from "./view.ts";
 
@@ -84,30 +93,22 @@ function Headers({
   );
 }
 
-function deadLetterFacts(record: RecordDetail): (readonly [label: string, value: VNode])[] {
-  const source = deadLetterSource(record);
-  if (source === null) return [];
-  const { topic, partition, offset, group } = source;
-  return [
-    ["Source record", <Name text={`${topic}-${partition}, offset ${offset}`} href={paths.record(source)} />],
-    ...(group === null ? [] : [["Share group", <Name text={group} href={paths.group(group)} />] as const]),
-  ];
-}
-
-function Details({ record, view }: { record: RecordDetail; view: View }): VNode {
-  const { partition, offset, timestampMs, transaction } = record;
-  const address = { topic: view.query.topic, partition, offset };
+function Details({ record, view }: { record: OutputOf<"records.describe">; view: View }): VNode {
+  const { topicId, partition, offset, timestampMs, transaction } = record;
+  const address = { topic: view.query.topic, topicId, partition, offset };
+  const letter = deadLetterIn(record);
   const actions = actionsFor(view);
   const time = <Time atMs={timestampMs < 0 ? null : timestampMs} hasMs />;
   return (
     <>
       {(transaction === "aborted" || transaction === "pending") && <Notice>{TRANSACTION_NOTES[transaction]}</Notice>}
+      <OmissionNotice letter={letter} />
       <Facts
         facts={[
           [record.isLogAppendTime ? "Log append time" : "Create time", time],
           ["Compression", record.compression],
           ...(transaction === "committed" ? [["Transaction", "committed"] as const] : []),
-          ...deadLetterFacts(record),
+          ...(letter === null ? [] : deadLetterFacts(letter, timestampMs)),
         ]}
       />
       <FieldSection field={record.key} part={{ ...address, part: "key" }} actions={actions} />
@@ -126,8 +127,11 @@ interface PanelProps {
 
 export function RecordPanel({ view, position, rows, onResent }: PanelProps): VNode {
   const address = { topic: view.query.topic, ...position };
-  const { data, problem, reload } = useCall("records.describe", address, { keepsData: true });
-  const [isResending, setResending] = useState(false);
+  const claim = sourceClaimOf(parameter("record"));
+  const input = { ...address, topicId: claim?.topicId ?? undefined };
+  const { data, problem, reload } = useCall("records.describe", input, { keepsData: true });
+  // The dialog has its own copy, because Back changes the open record behind it.
+  const [resent, setResent] = useState<ResentRecord | null>(null);
   const index = rows.findIndex(
     ({ partition, offset }) => partition === position.partition && offset === position.offset,
   );
@@ -140,15 +144,19 @@ export function RecordPanel({ view, position, rows, onResent }: PanelProps): VNo
     setParameters({ ...place, q: null, live: null, ...(problem === null ? {} : { record: null }) }, { isStep: true });
   };
   const isCurrent = data !== null && positionText(data) === positionText(position);
+  const gone = goneEvidence(claim, { problem, record: isCurrent ? data : null });
+  const shown = problem === null && gone === null ? data : null;
   const title = `Partition ${position.partition}, offset ${position.offset}`;
   return (
     <SidePanel title={title} onClose={() => setParameters({ record: null })}>
       <div class="row">
         <Button
           icon={Send}
-          isDisabled={!isCurrent}
+          isDisabled={!isCurrent || shown === null}
           blocked={whyBlocked({ operation: "WRITE", resource: "topic", name: address.topic }, null)}
-          onClick={() => setResending(true)}
+          onClick={() =>
+            setResent(shown && { from: { ...address, topicId: shown.topicId }, letter: deadLetterIn(shown) })
+          }
         >
           Resend
         </Button>
@@ -161,14 +169,16 @@ export function RecordPanel({ view, position, rows, onResent }: PanelProps): VNo
           <Button kind="quiet" icon={ChevronDown} label="Next record" {...step(1)} />
         </div>
       </div>
-      {problem !== null && <ProblemNotice problem={problem} onRetry={reload} />}
+      {gone !== null && <GoneSourceNotice evidence={gone} position={position} />}
+      {problem !== null && gone === null && <ProblemNotice problem={problem} onRetry={reload} />}
       {problem === null && data === null && <Loading />}
-      {problem === null && data !== null && (
+      {shown !== null && (
         <div class="stack record-details" aria-busy={!isCurrent}>
-          <Details record={data} view={view} />
+          {claim?.topicId === null && <UnverifiedSourceNotice />}
+          <Details record={shown} view={view} />
         </div>
       )}
-      {isResending && <ResendDialog from={address} onClose={() => setResending(false)} onWritten={onResent} />}
+      {resent !== null && <ResendDialog {...resent} onClose={() => setResent(null)} onWritten={onResent} />}
     </SidePanel>
   );
 }

@@ -74,7 +74,8 @@ export const isNewestFirst = ({ start }: View): boolean => start === "newest" ||
 
 export const positionText = ({ partition, offset }: RecordPosition): string => `${partition}:${offset}`;
 
+/** Ignores what the link of a dead letter appends after "@". */
 export function positionOf(text: string | null): RecordPosition | null {
-  const [partition = null, offset = null, ...rest] = (text ?? "").split(":").map(integerOf);
+  const [partition = null, offset = null, ...rest] = (text ?? "").replace(/@.*/, "").split(":").map(integerOf);
   return partition === null || offset === null || rest.length > 0 ? null : { partition, offset };
 }
