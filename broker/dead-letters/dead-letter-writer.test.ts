@@ -195,6 +195,24 @@ describe("a dead letter", () => {
     },
   );
 
+  test("omits the topic id and the reason rather than a part of a record that only just fits", async () => {
+    begin();
+    scene.addTopic({ config: { "max.message.bytes": "1000" } });
+    scene.configure(COPIES);
+    const trace = headersOf(["trace", "x".repeat(900)]);
+    await scene.reject(["x".repeat(687), { value: "x".repeat(650), headers: trace }, "x".repeat(688)]);
+    const parts = scene.letters.map(({ value, headers }) => [
+      value?.length,
+      headers[DROPPED],
+      "__dlq.errors.topic.id" in headers,
+    ]);
+    expect(parts).toEqual([
+      [687, undefined, false],
+      [650, "headers", false],
+      [undefined, "key,value", true],
+    ]);
+  });
+
   test("drops the headers if readers would reject their number", async () => {
     begin();
     scene.addTopic();

@@ -5,7 +5,7 @@ import { BATCH_HEADER_BYTES } from "#protocol/records/record-batch.ts";
 import { HEADERS_MAX } from "#protocol/records/record-batch-records.ts";
 import { RecordBatchWriter, recordBytesMax, type WrittenRecord } from "#protocol/records/record-batch-writer.ts";
 import { type RecordRun, recordStates } from "../groups/share/delivery/record-runs-state.ts";
-import { contentsOf, type Extent, letterHeader, reasonHeader, type SourceRecord } from "./letter-contents.ts";
+import { contentsOf, type LetterForm, letterHeader, reasonHeader, type SourceRecord } from "./letter-contents.ts";
 
 export interface LetterOrigin {
   readonly topic: string;
@@ -21,8 +21,8 @@ export interface LetterLimits {
   readonly batchBytesMax: number;
   readonly recordBytesMax: number;
   readonly lettersMax: number;
-  /** The extents that a letter may have, from the largest to the smallest. Not empty. */
-  readonly extents: readonly Extent[];
+  /** The forms that a letter may have, in order of preference. Not empty. */
+  readonly forms: readonly LetterForm[];
 }
 
 const NO_CONTENTS: SourceRecord = { key: null, value: null, headers: [] };
@@ -73,7 +73,7 @@ export class LetterBatch {
     const [offset, run] = [this.#next, this.#runs[this.#runIndex]];
     if (offset === null || run === undefined) return;
     const { batchBytesMax, lettersMax } = this.#limits;
-    const letter = this.#letterOf(record, this.#headersOf(offset, run, reason));
+    const letter = this.#letterOf(record, this.#headersOf(offset, run), reason);
     const sizeBytes = this.#writer.sizeBytes + recordBytesMax(letter);
     if (this.count >= lettersMax || (this.count > 0 && sizeBytes > Math.min(batchBytesMax, BATCH_BYTES))) {
       this.#next = null;
@@ -85,24 +85,27 @@ export class LetterBatch {
     this.#next = offset < run.last ? ((offset + 1) as Offset) : (this.#runs[++this.#runIndex]?.first ?? null);
   }
 
-  /** The largest form of the letter that the topic accepts, or else the smallest. */
-  #letterOf(record: SourceRecord, ownHeaders: WrittenRecord["headers"]): WrittenRecord {
+  /** The first form of the letter that the topic accepts, or else the last. */
+  #letterOf(record: SourceRecord, kafkaHeaders: WrittenRecord["headers"], reason: DropReason | null): WrittenRecord {
     const bytesMax = Math.min(this.#limits.batchBytesMax - BATCH_HEADER_BYTES, this.#limits.recordBytesMax);
+    const optional = [
+      ...(reason === null ? [] : [reasonHeader(reason)]),
+      letterHeader(letterHeaders.topicId, this.#origin.topicId),
+    ];
     let letter: WrittenRecord | null = null;
-    for (const extent of this.#limits.extents) {
-      const contents = contentsOf(record, extent);
-      letter = { ...contents, timestamp: this.#origin.nowMs, headers: [...contents.headers, ...ownHeaders] };
+    for (const form of this.#limits.forms) {
+      const contents = contentsOf(record, form);
+      const headers = [...contents.headers, ...(form.isBrief ? [] : optional), ...kafkaHeaders];
+      letter = { ...contents, timestamp: this.#origin.nowMs, headers };
       if (recordBytesMax(letter) <= bytesMax && letter.headers.length <= HEADERS_MAX) break;
     }
-    assert(letter !== null, "a letter has at least one extent");
+    assert(letter !== null, "a letter has at least one form");
     return letter;
   }
 
-  #headersOf(offset: Offset, run: RecordRun, reason: DropReason | null): WrittenRecord["headers"] {
-    const { topic, topicId, partition, group } = this.#origin;
+  #headersOf(offset: Offset, run: RecordRun): WrittenRecord["headers"] {
+    const { topic, partition, group } = this.#origin;
     return [
-      ...(reason === null ? [] : [reasonHeader(reason)]),
-      letterHeader(letterHeaders.topicId, topicId),
       letterHeader("topic", topic),
       letterHeader("partition", partition),
       letterHeader("offset", offset),

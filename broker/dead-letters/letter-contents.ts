@@ -6,9 +6,21 @@ import type { WrittenRecord } from "#protocol/records/record-batch-writer.ts";
 export type SourceRecord = Pick<OpenedRecord, "key" | "value" | "headers">;
 export type Contents = Pick<WrittenRecord, "key" | "value" | "headers">;
 
-/** How much of its source record a letter has. A letter that is too large gets the next extent. */
-export const EXTENTS = ["all", "decodable", "nothing"] as const;
-export type Extent = (typeof EXTENTS)[number];
+/** How much of its source record a letter has. */
+const EXTENTS = ["all", "decodable", "nothing"] as const;
+type Extent = (typeof EXTENTS)[number];
+
+export interface LetterForm {
+  readonly extent: Extent;
+  /** Without the topic id and the drop reason, which must not displace any part of the record. */
+  readonly isBrief: boolean;
+}
+
+/** A letter that is too large gets the next form. */
+export const FORMS: readonly LetterForm[] = EXTENTS.flatMap((extent) => [
+  { extent, isBrief: false },
+  { extent, isBrief: true },
+]);
 
 export const letterHeader = (name: string, value: string | number): WrittenRecord["headers"][number] => ({
   key: Buffer.from(LETTER_HEADER_PREFIX + name),
@@ -21,7 +33,7 @@ export const reasonHeader = (reason: DropReason): WrittenRecord["headers"][numbe
 const isSchemaId = ({ key }: RecordHeader): boolean => key === SCHEMA_ID_HEADERS.key || key === SCHEMA_ID_HEADERS.value;
 
 /** What a letter copies of `record`. The header `__dlq.errors.dropped` names the parts that `extent` omits. */
-export function contentsOf(record: SourceRecord, extent: Extent): Contents {
+export function contentsOf(record: SourceRecord, { extent, isBrief }: LetterForm): Contents {
   // A replayed letter has the headers of its earlier failure, which would contradict the new ones.
   const all = record.headers.filter(({ key }) => !key.startsWith(LETTER_HEADER_PREFIX));
   const kept = extent === "all" ? all : extent === "decodable" ? all.filter(isSchemaId) : [];
@@ -36,7 +48,8 @@ export function contentsOf(record: SourceRecord, extent: Extent): Contents {
     value: one.value,
   }));
   if (dropped.length > 0) {
-    headers.push(letterHeader(letterHeaders.dropped, dropped.join(",")), reasonHeader("RecordTooLarge"));
+    headers.push(letterHeader(letterHeaders.dropped, dropped.join(",")));
+    if (!isBrief) headers.push(reasonHeader("RecordTooLarge"));
   }
   return { key, value, headers };
 }

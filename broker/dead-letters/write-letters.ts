@@ -9,7 +9,7 @@ import { Author, type Throttles } from "./author.ts";
 import { copyContents } from "./copy-contents.ts";
 import { createDestination, findDestination, type Obstacle } from "./destination.ts";
 import { LetterBatch } from "./letter-batch.ts";
-import { type Extent, EXTENTS } from "./letter-contents.ts";
+import { FORMS, type LetterForm } from "./letter-contents.ts";
 import { produceLetters } from "./produce-letters.ts";
 
 /** Bounds the time for which one batch blocks the event loop. */
@@ -25,7 +25,7 @@ interface Attempt {
   /** Why the letters have no contents although the group asks for them. */
   readonly dropReason: DropReason | null;
   readonly lettersMax: number;
-  readonly extents: readonly Extent[];
+  readonly forms: readonly LetterForm[];
 }
 
 /** Writes one batch of the source's dead letters, and then archives their records. Returns the number of letters. */
@@ -60,18 +60,18 @@ export async function writeLetters(
     copies,
     dropReason: shareDeadLetterCopyEnable && !copies ? "ReadNotAuthorized" : null,
     lettersMax: LETTERS_MAX,
-    extents: EXTENTS,
+    forms: FORMS,
   });
 }
 
 async function writeBatch(broker: BrokerContext, attempt: Attempt): Promise<number | Obstacle> {
-  const { author, source, sourceTopic, topic, lane, copies, lettersMax, extents } = attempt;
+  const { author, source, sourceTopic, topic, lane, copies, lettersMax, forms } = attempt;
   const { group, topicId, partition } = source.key;
   const { maxMessageBytes, segmentBytes, recordBytesMax } = broker.topicConfig(topic);
   const letters = new LetterBatch(
     source.awaitingLetters,
     { topic: sourceTopic, topicId: topicIdText(topicId), partition, group, nowMs: Math.floor(broker.clock.now()) },
-    { batchBytesMax: Math.min(maxMessageBytes, segmentBytes), recordBytesMax, lettersMax, extents },
+    { batchBytesMax: Math.min(maxMessageBytes, segmentBytes), recordBytesMax, lettersMax, forms },
   );
   if (copies) {
     const unreadable = await copyContents(letters, { replica: source.replica, slices: broker.slices });
@@ -89,6 +89,6 @@ async function writeBatch(broker: BrokerContext, attempt: Attempt): Promise<numb
   // The topic's `compression.type` can enlarge a batch of incompressible records.
   if (obstacle.isTooLarge !== true) return obstacle;
   if (letters.count > 1) return writeBatch(broker, { ...attempt, lettersMax: letters.count >> 1 });
-  if (!copies || extents.length === 1) return obstacle;
-  return writeBatch(broker, { ...attempt, lettersMax: 1, extents: extents.slice(1) });
+  if (!copies || forms.length === 1) return obstacle;
+  return writeBatch(broker, { ...attempt, lettersMax: 1, forms: forms.slice(1) });
 }

@@ -28,7 +28,7 @@ export interface Omission {
 
 export interface DeadLetter {
   readonly topic: string;
-  /** As Kafka prints it. Null in the letters of Kafka, and of Tidemark before 0.8.0. */
+  /** As Kafka prints it. Null in the letters of Kafka and of Tidemark before 0.8.0, and at the size limit. */
   readonly topicId: string | null;
   readonly partition: number;
   readonly offset: number;
@@ -37,9 +37,11 @@ export interface DeadLetter {
 }
 
 function omissionOf(textOf: (suffix: string) => string | null): Omission | null {
-  const reason = textOf(letterHeaders.dropReason);
+  const dropped = textOf(letterHeaders.dropped);
+  // A letter at its topic's size limit has no room for the reason.
+  const reason = textOf(letterHeaders.dropReason) ?? (dropped === null ? null : "RecordTooLarge");
   if (reason === null) return null;
-  const lacksKeyAndValue = textOf(letterHeaders.dropped) !== "headers";
+  const lacksKeyAndValue = dropped !== "headers";
   const why = Object.hasOwn(dropReasons, reason)
     ? `, because ${dropReasons[reason as DropReason]}`
     : `; see the header ${LETTER_HEADER_PREFIX}${letterHeaders.dropReason}`;

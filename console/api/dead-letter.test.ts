@@ -23,6 +23,10 @@ test("a malformed topic id is ignored, and an unknown reason is not quoted", () 
   });
 });
 
+test("dropped parts without a reason were too large", () => {
+  expect(deadLetterIn(recordWith(VALID, { dropped: "headers" }))?.omission?.text).toContain("too large");
+});
+
 test.each([
   { topic: ".." },
   { topic: "//example.com" },
