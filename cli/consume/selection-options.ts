@@ -44,7 +44,7 @@ export function selectionOptions(): Option[] {
     ).argParser(once),
     new Option(
       "--filter <expression>",
-      "select records with a CEL expression over key, value, headers, partition, offset and timestamp",
+      "select records with a CEL expression over key, value, headers, headerValues, partition, offset and timestamp",
     ).argParser(once),
     new Option("--max <n>", "exit after this number of records").argParser(count),
     new Option("--count <n>", "alias for --max").argParser(count).conflicts("max"),

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { celError, celUint } from "@bufbuild/cel";
+import { celError, celUint, isCelError } from "@bufbuild/cel";
 import { timestampFromMs } from "@bufbuild/protobuf/wkt";
 import type { ReadRecord } from "../consumer/read-record.ts";
 import type { Decoding } from "../schemas/decoding.ts";
@@ -14,10 +14,21 @@ export const VARIABLES: Readonly<Record<string, (record: ReadRecord, decoded: De
   key: ({ key }, decoded) => fieldOf(key, decoded.key),
   value: ({ value }, decoded) => fieldOf(value, decoded.value),
   headers: ({ headers }) => new Map(headers.map(([name, value]) => [name?.toString() ?? "", textOrBytes(value)])),
+  headerValues: ({ headers }) => valuesByName(headers),
   partition: ({ partition }) => BigInt(partition),
   offset: ({ offset }) => offset,
   timestamp: ({ timestampMs }) => timestampFromMs(Number(timestampMs)),
 };
+
+/** A header name can repeat. `headers` has only its last value, as `lastHeader` has in Kafka's clients. */
+function valuesByName(headers: ReadRecord["headers"]): Map<string, unknown> {
+  const byName = new Map<string, unknown>();
+  for (const [name, same] of Map.groupBy(headers, ([bytes]) => bytes?.toString() ?? "")) {
+    const values = same.map(([, value]) => textOrBytes(value));
+    byName.set(name, values.find(isCelError) ?? values);
+  }
+  return byName;
+}
 
 function textOrBytes(bytes: Buffer | null): unknown {
   if (bytes === null || !isUtf8(bytes)) return bytes;

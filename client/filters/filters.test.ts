@@ -103,6 +103,13 @@ describe("a CEL filter", () => {
     expect(filter.test(recordOf("\0", { headers }), decodedAs('{"total":5}'))).toBe(false);
   });
 
+  test("sees every value of a repeated header in headerValues", () => {
+    const headers = [Buffer.from("a"), null, Buffer.of(255)].map((value) => [Buffer.from("via"), value] as const);
+    const verdictOf = (source: string): boolean | string => celFilter(source).test(recordOf("", { headers }), PLAIN);
+    expect(verdictOf('"a" in headerValues["via"] && headerValues.via == ["a", null, b"\\xff"]')).toBe(true);
+    expect(verdictOf('"b" in headerValues["via"] || "other" in headerValues')).toBe(false);
+  });
+
   test("says why it has no result for a record", () => {
     expect(verdict("value.statsu == 1", '{"status":1}')).toBe("field not found: statsu");
     expect(verdict("value.a", '{"a":1}')).toMatch("the result must be true or false, but has the type int; ");

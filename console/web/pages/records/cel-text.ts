@@ -1,6 +1,6 @@
 /* CEL for what the user has clicked on. */
 import { type JsonNode, plainText } from "../../../api/json-tree.ts";
-import type { FieldPath, RecordFilter } from "../../../api/records.ts";
+import type { FieldPath, RecordDetail, RecordFilter } from "../../../api/records.ts";
 
 const RESERVED = new Set(
   (
@@ -27,6 +27,16 @@ export function celLiteral(node: JsonNode): string {
   const value = BigInt(node.source);
   if (BigInt.asIntN(64, value) === value) return node.source;
   return `${node.source}${BigInt.asUintN(64, value) === value ? "u" : ".0"}`;
+}
+
+/** Matches a header of `record`. `headers` has only the last value of a name that is, or may be, repeated. */
+export function headerCondition(
+  { headers, headerCount }: Pick<RecordDetail, "headers" | "headerCount">,
+  { name, text }: { name: string; text: string },
+): string {
+  const isSingle = headerCount === headers.length && headers.filter((one) => one.name === name).length === 1;
+  const [index, literal] = [`[${celString(name)}]`, celString(text)];
+  return isSingle ? `headers${index} == ${literal}` : `${literal} in headerValues${index}`;
 }
 
 /** A condition narrows a CEL filter, and replaces a text. */

@@ -137,8 +137,8 @@ function CelHelp(): VNode {
   return (
     <p class="records-help muted">
       Use <code>key, value, headers, partition, offset</code> and <code>timestamp</code>, as in{" "}
-      <code>key.startsWith("eu-")</code>, <code>has(value.error)</code> or <code>headers["source"] == "web"</code>. Or
-      open a record and click a field.
+      <code>key.startsWith("eu-")</code>, <code>has(value.error)</code> or <code>headers["source"] == "web"</code>. For
+      a repeated header, write <code>"web" in headerValues["source"]</code>. Or open a record and click a field.
     </p>
   );
 }

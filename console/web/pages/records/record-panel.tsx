@@ -15,7 +15,7 @@ import { SidePanel } from "../../ui/dialog.tsx";
 import { Facts } from "../../ui/page.tsx";
 import { Loading, Notice, ProblemNotice } from "../../ui/states.tsx";
 import { Name, Time } from "../../ui/values.tsx";
-import { celPath, celString, narrowed } from "./cel-text.ts";
+import { celPath, headerCondition, narrowed } from "./cel-text.ts";
 import {
   deadLetterFacts,
   GoneSourceNotice,
@@ -49,13 +49,8 @@ function actionsFor(view: View): FieldActions {
   };
 }
 
-function Headers({
-  record: { headers, headerCount },
-  actions,
-}: {
-  record: RecordDetail;
-  actions: FieldActions;
-}): VNode {
+function Headers({ record, actions }: { record: RecordDetail; actions: FieldActions }): VNode {
+  const { headers, headerCount } = record;
   return (
     <div class="record-field">
       <div class="row">
@@ -81,7 +76,7 @@ function Headers({
                     kind="quiet"
                     icon={ListFilter}
                     label="Filter by this header"
-                    onClick={() => actions.onFilter(`headers[${celString(name)}] == ${celString(value.text)}`)}
+                    onClick={() => actions.onFilter(headerCondition(record, { name, text: value.text }))}
                   />
                 )}
               </dd>
