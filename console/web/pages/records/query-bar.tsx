@@ -143,7 +143,15 @@ function CelHelp(): VNode {
   );
 }
 
-export function QueryBar(props: { view: View; isLive: boolean; partitionCount: number }): VNode {
+interface QueryBarProps {
+  readonly view: View;
+  readonly isLive: boolean;
+  readonly partitionCount: number;
+  /** The user has submitted the filter that is applied already. */
+  readonly onRepeat: () => void;
+}
+
+export function QueryBar(props: QueryBarProps): VNode {
   const { view, isLive } = props;
   const applied = view.query.filter?.source ?? "";
   const [source, setSource] = useDraft(applied);
@@ -151,7 +159,9 @@ export function QueryBar(props: { view: View; isLive: boolean; partitionCount: n
   const search = (text: string): void => change({ q: text, cel: mode === "cel" ? "1" : null });
   const submit = (event: Event): void => {
     event.preventDefault();
-    search(source.trim() === "" ? "" : source);
+    const text = source.trim() === "" ? "" : source;
+    search(text);
+    if (text === applied && (text === "" || mode === view.query.filter?.kind)) props.onRepeat();
   };
   const edit = (text: string): void => {
     setSource(text);

@@ -80,7 +80,12 @@ export function RecordsTab({ topic }: { topic: string }): VNode {
   const setUncommitted = (isChecked: boolean): void => setParameters({ uncommitted: isChecked ? "1" : null });
   return (
     <div class="stack records" data-version={feed.version.value}>
-      <QueryBar view={view} isLive={isLive} partitionCount={state?.partitions.length ?? 0} />
+      <QueryBar
+        view={view}
+        isLive={isLive}
+        partitionCount={state?.partitions.length ?? 0}
+        onRepeat={() => feed.load()}
+      />
       <div class="row records-tools">
         <FeedStatus feed={feed} isLive={isLive} />
         <div class="row push">
