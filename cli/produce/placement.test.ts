@@ -26,6 +26,16 @@ test.each([
 });
 
 test.each([
+  [3, 2],
+  [2, null],
+])("with %i partitions in the topic, a record of the last of 3 exported ones gets %p", (partitionCount, partition) => {
+  const placement = new Placement("orders", {});
+  placement.fit({ lastPartition: 2, partitionCount });
+  expect(placement.place(record, { topic: "orders" }).partition).toBe(partition);
+  expect(placement.takeWarning(partitionCount) !== null).toBe(partition === null);
+});
+
+test.each([
   ["k", false],
   ["old", true],
 ])("a key that was exported as %j gets a warning only if its bytes have changed", (exported, isWarned) => {

@@ -11,13 +11,33 @@ export interface PlacementOptions {
 /** Applies `--partitioner` to lines of JSON. Without it, notices exported keys that may land in the wrong partition. */
 export class Placement {
   readonly #topic: string;
-  readonly #options: PlacementOptions;
+  #options: PlacementOptions;
   #warning: string | null = null;
   #hasWarned = false;
 
   constructor(topic: string, options: PlacementOptions) {
     this.#topic = topic;
     this.#options = options;
+  }
+
+  /** Whether a record goes to the partition that its line names. */
+  get keepsPartitions(): boolean {
+    return (this.#options.partitioner ?? "same") === "same";
+  }
+
+  /**
+   * Call it before the first record. If the topic lacks an exported partition, every record is placed by its key:
+   * keeping the other partitions would put keys where no producer does.
+   * @throws TidemarkError BAD_INPUT if an option rules that out.
+   */
+  fit({ lastPartition, partitionCount }: { lastPartition: number; partitionCount: number }): void {
+    if (lastPartition < partitionCount) return;
+    const lack = `topic ${this.#topic} has no partition ${lastPartition}`;
+    if ((this.#options.partitioner ?? this.#options.partition) !== undefined) {
+      throw new TidemarkError("BAD_INPUT", `${lack}; use --partitioner java or librdkafka`);
+    }
+    this.#options = { partitioner: "java" };
+    this.#warning = `${lack}, so all records are placed by Java's hash of their keys, as with --partitioner java`;
   }
 
   /** @throws TidemarkError BAD_INPUT */

@@ -10,6 +10,7 @@ import { INTERRUPTED, lineFor, warn } from "../terminal/exit.ts";
 import { onSignals } from "../terminal/signals.ts";
 import { amountText, StatusLine } from "../terminal/progress-line.ts";
 import { counted } from "../terminal/units.ts";
+import { lastExportedPartition } from "./exported-partitions.ts";
 import { INDENTED_JSON_ADVICE, startsIndentedJson } from "./indented-json.ts";
 import { InputLines } from "./input-lines.ts";
 import { type LineReader, lineReader, type RecordOptions } from "./line-reader.ts";
@@ -33,6 +34,7 @@ export async function produce(topic: string, files: readonly string[], options: 
   const placement = new Placement(topic, options);
   const read = lineReader(options, { encoding: new RecordEncoding(schemas, warn), placement });
   const inputs = files.length === 0 ? [STANDARD_INPUT] : files.map(openedFile);
+  const lastPartition = options.format === "json" && placement.keepsPartitions ? await lastPartitionIn(inputs) : -1;
   const { compression } = options;
   const access = await brokerAccess(options);
   const onWait = (why: string): void => warn(`topic ${topic}: ${why}; retrying for up to two minutes`);
@@ -53,6 +55,7 @@ export async function produce(topic: string, files: readonly string[], options: 
   const feed = new Feed(inputs, sender, read, schemas);
   onSignals(["SIGINT"], { onFirst: () => feed.interrupt() });
   try {
+    if (lastPartition > 0) placement.fit({ lastPartition, partitionCount: await partitionCountOf(producer, topic) });
     await feed.run();
   } catch (error) {
     await sender.drained();
@@ -72,6 +75,23 @@ export async function produce(topic: string, files: readonly string[], options: 
     );
   }
   process.exit(feed.wasInterrupted ? INTERRUPTED : 0);
+}
+
+/** A pipe can be read only once, so its partitions are not known in advance. */
+async function lastPartitionIn(inputs: readonly Input[]): Promise<number> {
+  let last = -1;
+  for (const { name, sizeBytes } of inputs) {
+    if (sizeBytes !== null) last = Math.max(last, await lastExportedPartition(name));
+  }
+  return last;
+}
+
+async function partitionCountOf(producer: TopicProducer, topic: string): Promise<number> {
+  try {
+    return (await producer.leaders()).length;
+  } catch (cause) {
+    throw new TidemarkError("REFUSED", `topic ${topic}: ${lineFor(cause)}`, { cause });
+  }
 }
 
 async function reportCreation(access: BrokerAccess, topic: string, partitionCount: number): Promise<void> {
