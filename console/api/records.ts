@@ -38,6 +38,10 @@ export type Extent =
   /** Continues an earlier request. The query's `partitions` are then ignored. */
   | { readonly kind: "ranges"; readonly ranges: readonly OffsetRange[] };
 
+/** The extent starts at, or ends before, the first record of this time or later. `until` includes its own time. */
+export const boundaryMsOf = ({ kind, timestampMs }: Extract<Extent, { timestampMs: number }>): number =>
+  kind === "until" ? timestampMs + 1 : timestampMs;
+
 /** A key, a value, or a header's value. */
 export interface FieldView {
   /** `decoded` has a schema; `undecodable` names one, and `error` says why it did not decode. */

@@ -47,13 +47,15 @@ test("a shell passes the record of the produce form to the command unchanged", (
 });
 
 test("an export has an equivalent command unless it selects several partitions", () => {
-  const query = { topic: "t", partitions: null, isCommittedOnly: true, filter: null };
-  expect(exportCommand(query, [])).toBe("tidemark consume t --format json > 't.jsonl'");
-  expect(exportCommand({ ...query, filter: { kind: "text", source: "a b" } }, [])).toContain(" --search 'a b' ");
-  expect(exportCommand({ ...query, filter: { kind: "cel", source: "offset > 1" } }, [])).toContain(
-    " --filter 'offset > 1' ",
-  );
-  expect(exportCommand({ ...query, partitions: [0, 1] }, [])).toBeNull();
+  const commandOf = (search: string): string | null => {
+    const view = viewOf("t", (name) => new URLSearchParams(search).get(name));
+    return exportCommand(view, []);
+  };
+  expect(commandOf("")).toBe("tidemark consume t --format json > 't.jsonl'");
+  expect(commandOf("q=a b")).toContain(" --search 'a b' ");
+  expect(commandOf("cel=1&q=offset > 1")).toContain(" --filter 'offset > 1' ");
+  expect(commandOf("start=since&at=9000000000000000")).toContain(" --from-time 9999-12-31T00:00:00.000Z ");
+  expect(commandOf("partitions=0,1")).toBeNull();
 });
 
 test("malformed parameters count as absent", () => {

@@ -1,6 +1,6 @@
 import { EARLIEST, LATEST } from "../../../client/topic-metadata.ts";
 import { ProblemError } from "../../api/problem.ts";
-import type { Extent, OffsetRange } from "../../api/records.ts";
+import { boundaryMsOf, type Extent, type OffsetRange } from "../../api/records.ts";
 import { failureTexts, type TopicSource } from "./topic-source.ts";
 
 export const offsetsText = ({ partition, from, to }: OffsetRange): string =>
@@ -16,7 +16,7 @@ export async function rangesOf(
     const ranges = source.partitions([...byPartition.keys()]).map((partition) => byPartition.get(partition)!);
     return { ranges, notes: [] };
   }
-  const times = "timestampMs" in extent ? [BigInt(extent.timestampMs + (extent.kind === "until" ? 1 : 0))] : [];
+  const times = "timestampMs" in extent ? [BigInt(boundaryMsOf(extent))] : [];
   const offsets = await source.offsets(source.partitions(partitions), [EARLIEST, LATEST, ...times]);
   const ranges: OffsetRange[] = [];
   const failures: [number, string][] = [];

@@ -1,7 +1,11 @@
 /* The shell commands that do what the dialogs do. `options` select the cluster. */
 import { shellCommand } from "#base/shell-command.ts";
 import type { InputOf } from "../../../api/api.ts";
-import type { RecordQuery } from "../../../api/records.ts";
+import { boundaryMsOf, type PartitionerName } from "../../../api/records.ts";
+import { extentOf, type View } from "./view.ts";
+
+/** Commands read years of four digits. */
+const TIME_MS_MAX = Date.UTC(9999, 11, 31);
 
 const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
 
@@ -49,12 +53,22 @@ export function resendCommand({ from, to }: InputOf<"records.resend">, options: 
   ].join(" | ");
 }
 
+function rangeOptions(view: View): string[] {
+  const extent = extentOf(view);
+  if (extent.kind === "offset") return ["--offset", String(extent.offset)];
+  if (!("timestampMs" in extent)) return [];
+  const time = new Date(Math.min(TIME_MS_MAX, boundaryMsOf(extent))).toISOString();
+  return [extent.kind === "since" ? "--from-time" : "--until-time", time];
+}
+
 /** Null if `tidemark consume` cannot select the same records. */
-export function exportCommand(query: RecordQuery, options: readonly string[]): string | null {
+export function exportCommand(view: View, options: readonly string[]): string | null {
+  const { query } = view;
   const { topic, partitions, filter } = query;
   if ((partitions?.length ?? 0) > 1) return null;
   const selection = [
     ...(partitions === null ? [] : ["--partition", String(partitions[0])]),
+    ...rangeOptions(view),
     ...(filter === null ? [] : [filter.kind === "cel" ? "--filter" : "--search", filter.source]),
     ...(query.isCommittedOnly ? [] : ["--uncommitted"]),
   ];
@@ -64,5 +78,5 @@ export function exportCommand(query: RecordQuery, options: readonly string[]): s
 
 export const exportName = (topic: string): string => `${topic}.jsonl`;
 
-export const importCommand = (topic: string, options: readonly string[]): string =>
-  shellCommand(["produce", "TOPIC", exportName(topic), "--format", "json", ...options]);
+export const importCommand = (topic: string, partitioner: PartitionerName, options: readonly string[]): string =>
+  shellCommand(["produce", "TOPIC", exportName(topic), "--format", "json", "--partitioner", partitioner, ...options]);

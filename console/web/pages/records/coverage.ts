@@ -1,9 +1,26 @@
-import { type Findings, NO_TALLY, type OffsetRange, type ScanProgress, sumOf } from "../../../api/records.ts";
+import {
+  type Findings,
+  NO_TALLY,
+  type OffsetRange,
+  type RecordPosition,
+  type ScanProgress,
+  sumOf,
+} from "../../../api/records.ts";
 
 const NOTES_MAX = 20;
 
 const offsetCount = (ranges: Iterable<OffsetRange>): number =>
   [...ranges].reduce((sum, { from, to }) => sum + to - from, 0);
+
+/** In each partition, from the first of the rows to the last. */
+export function rangesOf(rows: readonly RecordPosition[]): OffsetRange[] {
+  const ranges = new Map<number, OffsetRange>();
+  for (const { partition, offset } of rows) {
+    const { from = offset, to = offset } = ranges.get(partition) ?? {};
+    ranges.set(partition, { partition, from: Math.min(from, offset), to: Math.max(to, offset + 1) });
+  }
+  return [...ranges.values()];
+}
 
 /** What has been searched, over a request and the ones that continue it. */
 export class Coverage {

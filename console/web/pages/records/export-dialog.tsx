@@ -1,28 +1,23 @@
 import type { VNode } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
+import type { InputOf } from "../../../api/api.ts";
 import { counted } from "../../../api/format.ts";
-import type { Extent, OffsetRange, RecordPosition, RecordQuery } from "../../../api/records.ts";
+import type { Extent, PartitionerName, RecordPosition } from "../../../api/records.ts";
 import { follow } from "../../lib/server.ts";
 import { currentSession } from "../../lib/session.ts";
+import { useAction } from "../../lib/use-call.ts";
 import { CodeBlock } from "../../ui/code.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
-import { Segmented } from "../../ui/fields.tsx";
+import { Segmented, SelectField } from "../../ui/fields.tsx";
+import { Notice, ProblemNotice } from "../../ui/states.tsx";
 import { showDone } from "../../ui/toast-store.ts";
 import { Bar } from "../../ui/values.tsx";
 import { exportCommand, exportName, importCommand } from "./commands.ts";
-import { Coverage } from "./coverage.ts";
+import { Coverage, rangesOf } from "./coverage.ts";
 import { Notes } from "./feed-status.tsx";
+import { COPY_PARTITIONERS, PARTITIONER_HINT } from "./partitioners.ts";
 import { saveFile } from "./save-file.ts";
-
-/** In each partition, from the first listed record to the last. */
-function rangesOf(rows: readonly RecordPosition[]): OffsetRange[] {
-  const ranges = new Map<number, OffsetRange>();
-  for (const { partition, offset } of rows) {
-    const { from = offset, to = offset } = ranges.get(partition) ?? {};
-    ranges.set(partition, { partition, from: Math.min(from, offset), to: Math.max(to, offset + 1) });
-  }
-  return [...ranges.values()];
-}
+import { extentOf, type View } from "./view.ts";
 
 /** What the file lacks. */
 function omissionsOf({ notes, tally, filterError }: Coverage): string[] {
@@ -31,59 +26,98 @@ function omissionsOf({ notes, tally, filterError }: Coverage): string[] {
   return [...notes, ...(tally.unevaluated > 0 ? [unevaluated] : []), ...(tally.undecodable > 0 ? [undecodable] : [])];
 }
 
+interface Progress {
+  readonly count: number;
+  readonly share: number;
+}
+
+/** Saves no file if `signal` is aborted, which also stops the server's work. */
+async function saveExport(
+  input: InputOf<"records.export">,
+  { signal, onProgress }: { signal: AbortSignal; onProgress: (progress: Progress) => void },
+): Promise<{ count: number; missing: string[] }> {
+  const [coverage, parts] = [new Coverage(), [] as Blob[]];
+  let count = 0;
+  await follow("records.export", input, {
+    signal,
+    onEvent(event) {
+      // A browser moves blobs to disk when they outgrow its memory.
+      if ("text" in event) return void parts.push(new Blob([event.text]));
+      coverage.add(event);
+      count += event.exported;
+      onProgress({ count, share: coverage.share });
+    },
+  });
+  saveFile(exportName(input.topic), parts);
+  return { count, missing: omissionsOf(coverage) };
+}
+
+function ImportCommand({ topic }: { topic: string }): VNode {
+  const [partitioner, setPartitioner] = useState<PartitionerName>("java");
+  return (
+    <>
+      <CodeBlock text={importCommand(topic, partitioner, currentSession().commandOptions)} what="import command" />
+      <SelectField
+        label="Partitioner of the import"
+        value={partitioner}
+        options={COPY_PARTITIONERS}
+        onChange={setPartitioner}
+        hint={PARTITIONER_HINT}
+      />
+    </>
+  );
+}
+
 interface ExportProps {
-  readonly query: RecordQuery;
+  readonly view: View;
   /** The listed records. They are exported as offset ranges, so the list must have no gaps. */
   readonly rows: readonly RecordPosition[];
   readonly onClose: () => void;
 }
 
-export function ExportDialog({ query, onClose, ...props }: ExportProps): VNode {
-  // The live tail changes the list while the dialog is open.
-  const [rows] = useState(props.rows);
+export function ExportDialog({ onClose, ...props }: ExportProps): VNode {
+  // The live tail and the browser's Back button change the list while the dialog is open.
+  const [{ view, rows }] = useState(props);
+  const { query } = view;
   const [scope, setScope] = useState<"all" | "listed">("all");
-  const [progress, setProgress] = useState<{ count: number; share: number } | null>(null);
+  const [progress, setProgress] = useState<Progress | null>(null);
   const [omissions, setOmissions] = useState<readonly string[]>([]);
+  // FormDialog cannot be closed during its own action. An export changes nothing, so closing cancels it.
+  const { run, isBusy, problem } = useAction();
   const [closing] = useState(() => new AbortController());
-  useEffect(() => () => closing.abort(), []);
-  const run = async (): Promise<void> => {
-    const extent: Extent = scope === "all" ? { kind: "all" } : { kind: "ranges", ranges: rangesOf(rows) };
-    const [coverage, parts] = [new Coverage(), [] as Blob[]];
-    let count = 0;
+  useLayoutEffect(() => () => closing.abort(), []);
+  const save = async (): Promise<void> => {
+    const extent: Extent = scope === "all" ? extentOf(view) : { kind: "ranges", ranges: rangesOf(rows) };
     setOmissions([]);
-    await follow(
-      "records.export",
-      { ...query, extent },
-      {
-        signal: closing.signal,
-        onEvent(event) {
-          // A browser moves blobs to disk when they outgrow its memory.
-          if ("text" in event) return void parts.push(new Blob([event.text]));
-          coverage.add(event);
-          count += event.exported;
-          setProgress({ count, share: coverage.share });
-        },
-      },
-    );
-    saveFile(exportName(query.topic), parts);
-    const missing = omissionsOf(coverage);
+    const { signal } = closing;
+    const { count, missing } = await saveExport({ ...query, extent }, { signal, onProgress: setProgress });
     if (missing.length > 0)
       return setOmissions([`the file was saved, but may be incomplete: ${missing[0]}`, ...missing.slice(1)]);
     showDone(`Exported ${counted(count, "record")}`);
     onClose();
   };
-  const { commandOptions } = currentSession();
+  const { commandOptions, hasRegistry } = currentSession();
   const all = ["all", query.filter === null ? "All records" : "All matches"] as const;
   const listed = ["listed", `The ${counted(rows.length, "listed record")}`] as const;
-  const command = scope === "all" ? exportCommand(query, commandOptions) : null;
+  const command = scope === "all" ? exportCommand(view, commandOptions) : null;
   return (
-    <FormDialog title="Export records" submitLabel="Export" command={command} onClose={onClose} onSubmit={run}>
+    <FormDialog
+      title="Export records"
+      submitLabel="Export"
+      command={command}
+      canSubmit={!isBusy}
+      onClose={onClose}
+      onSubmit={async () => run(save)}
+    >
       {rows.length > 0 && <Segmented label="Records" value={scope} options={[all, listed]} onChange={setScope} />}
       <p>
-        Saves one JSON line for each record of the selected partitions, with its stored key, value, headers, partition
-        and time. This command writes them to a topic:
+        Saves one JSON line for each record of the selected range and partitions, with its stored key, value, headers,
+        partition and time. This command writes them to the topic that you name in place of TOPIC:
       </p>
-      <CodeBlock text={importCommand(query.topic, commandOptions)} what="import command" />
+      <ImportCommand topic={query.topic} />
+      {!query.isCommittedOnly && (
+        <Notice tone="warning">Records of aborted and open transactions are exported too, without a mark.</Notice>
+      )}
       {progress !== null && (
         <p class="row muted">
           <Bar share={progress.share} tone="accent" />
@@ -91,6 +125,13 @@ export function ExportDialog({ query, onClose, ...props }: ExportProps): VNode {
         </p>
       )}
       <Notes notes={omissions} />
+      {problem !== null && <ProblemNotice problem={problem} />}
+      {command !== null && query.filter !== null && hasRegistry && (
+        <p class="muted">
+          The filter sees decoded records, so add this console's <code>--schema-registry</code> to the following
+          command.
+        </p>
+      )}
     </FormDialog>
   );
 }

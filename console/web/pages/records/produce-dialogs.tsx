@@ -15,6 +15,7 @@ import { Notice } from "../../ui/states.tsx";
 import { showDone } from "../../ui/toast-store.ts";
 import { produceCommand, resendCommand } from "./commands.ts";
 import { OmissionNotice } from "./dead-letter.tsx";
+import { COPY_PARTITIONERS, HASHES, PARTITIONER_HINT } from "./partitioners.ts";
 import { type Draft, useRecordDraft } from "./record-draft.ts";
 import { integerOf } from "./view.ts";
 
@@ -43,12 +44,7 @@ const ENCODINGS = [
   ["schema", "Schema"],
   ["null", "Null"],
 ] as const;
-const HASHES = [
-  ["java", "Java (murmur2)"],
-  ["librdkafka", "librdkafka (CRC-32)"],
-] as const;
-const PARTITIONERS = [["", "Not chosen"], ...HASHES, ["same", "Same partition number"]] as const;
-const PARTITIONER_HINT = "Must match the topic's producers, or the key lands in another partition.";
+const PARTITIONERS = [["", "Not chosen"], ...COPY_PARTITIONERS] as const;
 const SUGGESTED_TOPICS_MAX = 100;
 /** A longer command is impractical to paste. */
 const COMMAND_LENGTH_MAX = 4000;

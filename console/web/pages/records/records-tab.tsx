@@ -114,7 +114,7 @@ export function RecordsTab({ topic }: { topic: string }): VNode {
       {open !== null && <RecordPanel view={view} position={open} rows={feed.rows} onResent={showWritten} />}
       {dialog === "produce" && <ProduceDialog topic={topic} onClose={() => setDialog(null)} onWritten={showWritten} />}
       {dialog === "export" && (
-        <ExportDialog query={view.query} rows={feed.mayHaveGaps ? [] : feed.rows} onClose={() => setDialog(null)} />
+        <ExportDialog view={view} rows={feed.mayHaveGaps ? [] : feed.rows} onClose={() => setDialog(null)} />
       )}
     </div>
   );
