@@ -32,6 +32,7 @@ export interface FetchedPartition {
 export interface PartitionResponse extends FetchedPartition {
   readonly errorCode: number;
   readonly highWatermark: number;
+  readonly lastStableOffset: number;
   /** The last stable offset with read_committed, and otherwise the high watermark. */
   readonly visibleEnd: number;
   /** Null unless the leader's log disagrees with `lastEpoch`. The response then has no batches. */
@@ -72,6 +73,7 @@ export async function sendFetch(
       aborted: one.abortedTransactions ?? [],
       errorCode: one.errorCode,
       highWatermark: one.highWatermark,
+      lastStableOffset: one.lastStableOffset,
       visibleEnd: isCommittedOnly ? one.lastStableOffset : one.highWatermark,
       divergence: one.divergingEpoch.endOffset < 0 ? null : one.divergingEpoch,
     }));

@@ -105,9 +105,14 @@ export function isVisible(batch: Uint8Array, aborted: AbortedTransactions, place
   const producerId = producerIdOf(batch, 0);
   const isAborted = isTransactional(batch, 0) && aborted.has({ producerId, lastOffset: lastOffsetOf(batch, 0) });
   if (!isControl(batch, 0)) return !isAborted;
-  const [[marker] = []] = recordsIn(batch, place);
-  if (marker?.key?.length === 4 && marker.key.readInt16BE(2) === ABORT) aborted.end(producerId);
+  if (isAbortMarker(batch, place)) aborted.end(producerId);
   return false;
+}
+
+/** Whether a control batch aborts its producer's transaction. @throws MalformedError */
+export function isAbortMarker(batch: Uint8Array, place: Place): boolean {
+  const [[marker] = []] = recordsIn(batch, place);
+  return marker?.key?.length === 4 && marker.key.readInt16BE(2) === ABORT;
 }
 
 /**

@@ -55,7 +55,12 @@ export interface FieldView {
   readonly error?: string;
 }
 
+/** `pending`: at or after the last stable offset, so consumers with read_committed do not get it yet. */
+export type TransactionState = "committed" | "aborted" | "pending";
+
 export interface RecordRow extends RecordPosition {
+  /** Null outside a transaction. */
+  readonly transaction: TransactionState | null;
   /** −1 if the record has none. */
   readonly timestampMs: number;
   readonly key: FieldView;
@@ -77,8 +82,7 @@ export interface RecordDetail extends RecordPosition {
   readonly timestampMs: number;
   readonly isLogAppendTime: boolean;
   readonly compression: string;
-  /** `pending`: at or after the last stable offset, so consumers with read_committed do not get it yet. */
-  readonly transaction: "committed" | "aborted" | "pending" | null;
+  readonly transaction: TransactionState | null;
   readonly key: FieldDetail;
   readonly value: FieldDetail;
   /** The first of `headerCount`. */
@@ -142,6 +146,8 @@ export interface TailEvent extends Findings {
   readonly behind: number;
   /** Where to resume. The first event has every partition, and later ones those that changed. */
   readonly positions: readonly TailPosition[];
+  /** The last stable offsets of those partitions. Transactions below them have ended. */
+  readonly stableOffsets: readonly RecordPosition[];
 }
 
 export interface TypedBytes {

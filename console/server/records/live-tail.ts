@@ -22,9 +22,9 @@ const ROWS_MAX = 300;
 
 /** Sends new records until the request is aborted. Partitions that fail are retried without a limit. */
 export async function tailTopic(input: TailInput, context: StreamContext<TailEvent>): Promise<void> {
-  const { topic, filter, columns } = input;
+  const { topic, filter, isCommittedOnly, columns } = input;
   // Backward, so that the newest records of a response are the ones that are shown.
-  const settings = { topic, filter, output: { columns }, isBackward: true, countsSurplus: true };
+  const settings = { topic, filter, isCommittedOnly, output: { columns }, isBackward: true, countsSurplus: true };
   const scanner = new WindowScanner(context, settings);
   const [source] = await Promise.all([TopicSource.open(context, input), scanner.prepare()]);
   await new LiveTail(input, { source, scanner }).run(context.send);
@@ -39,6 +39,7 @@ class LiveTail {
   /** By partition; absent until `#relocate` has found the leader epoch. */
   readonly #epochs = new Map<number, ReadEpochs>();
   readonly #changed: Set<number>;
+  readonly #stableOffsets = new Map<number, number>();
   readonly #failures = new Map<number, string>();
   readonly #findings = new FindingsCollector();
   #rows: RecordRow[] = [];
@@ -83,8 +84,12 @@ class LiveTail {
       const leaderEpoch = this.#epochs.get(partition)?.last ?? -1;
       return [leaderEpoch < 0 ? { partition, offset } : { partition, offset, leaderEpoch }];
     });
-    const rows = inTimeOrder(this.#rows);
-    const event = { ...this.#findings.take(waitingFor), rows, skipped: this.#skipped, behind: this.#behind, positions };
+    const stableOffsets = positions.map(({ partition }) => ({
+      partition,
+      offset: this.#stableOffsets.get(partition) ?? 0,
+    }));
+    const [rows, findings] = [inTimeOrder(this.#rows), this.#findings.take(waitingFor)];
+    const event = { ...findings, rows, skipped: this.#skipped, behind: this.#behind, positions, stableOffsets };
     [this.#rows, this.#skipped] = [[], 0];
     this.#changed.clear();
     return event;
@@ -108,7 +113,7 @@ class LiveTail {
   }
 
   async #pollLeader(partitions: readonly number[]): Promise<boolean> {
-    const fetched = await this.#source.fetch(
+    const fetched = await this.#source.fetchWithOutcomes(
       partitions.map((at) => ({
         partition: at,
         offset: this.#positions.get(at)!,
@@ -124,7 +129,9 @@ class LiveTail {
       if (one.kind !== "response" || from === null) continue;
       this.#trackEpochs(one.response, from);
       if (one.response.divergence !== null) continue;
-      const { batches, visibleEnd } = one.response;
+      const { batches, visibleEnd, lastStableOffset } = one.response;
+      if (lastStableOffset !== this.#stableOffsets.get(partition)) this.#changed.add(partition);
+      this.#stableOffsets.set(partition, lastStableOffset);
       const to = Math.max(from, extentOf(batches, Number.POSITIVE_INFINITY)?.next ?? from);
       if (to > from) windows.push({ partition, from, to, pieces: [one.response] });
       // A filter must see every record. Without one, records that would never be shown are not fetched.

@@ -25,6 +25,7 @@ const scanJob = (windows: ScanJob["windows"], { isBackward, filter }: Reading): 
   filter: filter ?? null,
   isBackward,
   output: { columns: [] },
+  isCommittedOnly: true,
   countsSurplus: false,
   windows,
 });

@@ -1,8 +1,8 @@
 import { baseOffsetOf } from "#protocol/records/record-batch.ts";
-import type { FetchedPartition, PartitionFetch } from "../../../client/consumer/fetch-request.ts";
+import type { PartitionFetch } from "../../../client/consumer/fetch-request.ts";
 import { batchesIn, offsetAfter } from "../../../client/consumer/fetched-records.ts";
 import type { OffsetRange } from "../../api/records.ts";
-import type { Step, Window } from "./worker/jobs.ts";
+import type { Piece, Step, Window } from "./worker/jobs.ts";
 
 export const PARTITION_BYTES_MAX = 1024 * 1024;
 /** A window is planned to fill this share of a fetch. A larger share would often take a second fetch. */
@@ -42,7 +42,7 @@ export class PartitionScan {
   /** The number of offsets in the next window. */
   #span: number;
   /** A window that is partly fetched. */
-  #partial: { from: number; next: number; sizeBytes: number; pieces: FetchedPartition[] } | null = null;
+  #partial: { from: number; next: number; sizeBytes: number; pieces: Piece[] } | null = null;
   /** The end of a window's start that was too large to keep. Windows end here, so it is fetched only once more. */
   #boundary = 0;
   /** From the last response with batches. */
@@ -97,7 +97,7 @@ export class PartitionScan {
    * says why there is none yet.
    */
   onResponse(
-    piece: FetchedPartition & { readonly visibleEnd?: number },
+    piece: Piece & { readonly visibleEnd?: number },
     nextBytesMax = PARTITION_BYTES_MAX,
   ): Window | "partial" | "empty" {
     const { offset } = this.nextFetch;

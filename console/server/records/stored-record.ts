@@ -3,6 +3,7 @@ import { EARLIEST, LATEST } from "../../../client/topic-metadata.ts";
 import type { InputOf, OutputOf } from "../../api/api.ts";
 import { ProblemError } from "../../api/problem.ts";
 import type { RequestContext } from "../route.ts";
+import { PARTITION_BYTES_MAX } from "./partition-scan.ts";
 import { runJob } from "./resources.ts";
 import { failureTexts, RETRY_BUDGET_MS, RETRY_MS, TopicSource } from "./topic-source.ts";
 
@@ -28,7 +29,8 @@ export async function fetchRecord({ topic, topicId, partition, offset }: RecordA
     new ProblemError({ kind: "not-found", message: `offset ${offset} of partition ${partition} ${why}` });
   const fetch = async (isCommittedOnly: boolean): Promise<PartitionResponse> => {
     const untilMs = performance.now() + RETRY_BUDGET_MS;
-    const from = [{ partition, offset, maxBytes: FIRST_BATCH_ONLY }];
+    // After the last stable offset, only a later marker shows that a transaction was aborted.
+    const from = [{ partition, offset, maxBytes: isCommittedOnly ? FIRST_BATCH_ONLY : PARTITION_BYTES_MAX }];
     for (let awaitsDownload = false; ;) {
       const [fetched] = await source.fetch(from, { isCommittedOnly, awaitsDownload });
       if (fetched?.kind === "response") {
@@ -71,6 +73,8 @@ export async function describeRecord(
   const { job, isPending, topicId } = await fetchRecord(address, context);
   for (;;) {
     const detail = await runJob(context, { kind: "describe", ...job });
-    if (detail !== null) return { ...detail, topicId, transaction: isPending ? "pending" : detail.transaction };
+    if (detail === null) continue;
+    const transaction = isPending && detail.transaction !== "aborted" ? "pending" : detail.transaction;
+    return { ...detail, topicId, transaction };
   }
 }

@@ -29,8 +29,9 @@ const EMPTY_RESPONSES_MAX = 5;
 
 /** Reads an extent of a topic, and reports matches and progress until the limit or the end. @throws ProblemError */
 export async function scanTopic(context: RequestContext, request: ScanRequest): Promise<void> {
-  const { topic, filter, isBackward, output, limit } = request;
-  const scanner = new WindowScanner(context, { topic, filter, isBackward, output, countsSurplus: false });
+  const { topic, filter, isCommittedOnly, isBackward, output, limit } = request;
+  const settings = { topic, filter, isCommittedOnly, isBackward, output, countsSurplus: false };
+  const scanner = new WindowScanner(context, settings);
   const locate = async () => {
     const source = await TopicSource.open(context, request);
     return { source, partitionCount: source.leaders.length, ...(await rangesOf(source, request)) };
@@ -180,7 +181,9 @@ class TopicScan {
       if (Math.min(budgetBytes, limitBytes) < 0 && from.length > 0) break;
       from.push(nextFetch);
     }
-    const fetched = await this.#source.fetch(from, { awaitsDownload: true });
+    // An exported line does not show the outcome of its transaction.
+    const fetch = this.#request.output === "lines" ? "fetch" : "fetchWithOutcomes";
+    const fetched = await this.#source[fetch](from, { awaitsDownload: true });
     const matchesMax =
       this.#request.limit === null
         ? Number.POSITIVE_INFINITY

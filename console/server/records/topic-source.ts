@@ -1,7 +1,16 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { topicIdText } from "#base/topic-id-text.ts";
+import {
+  BATCH_HEADER_BYTES,
+  baseOffsetOf,
+  isControl,
+  isTransactional,
+  MAGIC_V2,
+  magicOf,
+} from "#protocol/records/record-batch.ts";
 import { type PartitionFetch, type PartitionResponse, sendFetch } from "../../../client/consumer/fetch-request.ts";
+import { batchesIn } from "../../../client/consumer/fetched-records.ts";
 import { KafkaError, kafkaErrorIn, reasonOf, throwIfPermanent } from "../../../client/errors.ts";
 import type { Address } from "../../../client/network/dial.ts";
 import { LATEST, offsetsOnLeader, type TopicMetadata, topicMetadata } from "../../../client/topic-metadata.ts";
@@ -242,12 +251,41 @@ export class TopicSource {
     return partitions.map((one) => this.#outcomeOf(one));
   }
 
+  /**
+   * Like `fetch`, but each response lists its aborted transactions. Only a fetch with read_committed does that, so
+   * a source with read_uncommitted fetches the records of ended transactions a second time.
+   */
+  async fetchWithOutcomes(from: readonly PartitionFetch[], { awaitsDownload = false } = {}): Promise<Fetched[]> {
+    const fetched = await this.fetch(from, { awaitsDownload });
+    if (this.#options.isCommittedOnly) return fetched;
+    const ended = new Set(fetched.filter(hasEndedTransaction).map(({ partition }) => partition));
+    if (ended.size === 0) return fetched;
+    const again = from.filter(({ partition }) => ended.has(partition));
+    const committed = (await this.fetch(again, { isCommittedOnly: true, awaitsDownload })).map((one) =>
+      one.kind === "response" ? { ...one, response: { ...one.response, visibleEnd: one.response.highWatermark } } : one,
+    );
+    return [...fetched.filter(({ partition }) => !ended.has(partition)), ...committed];
+  }
+
   #outcomeOf(response: PartitionResponse): Fetched {
     const { partition, errorCode } = response;
     if (errorCode === 0) return { kind: "response", partition, response };
     if (errorCode === kafkaErrors.OFFSET_OUT_OF_RANGE) return { kind: "out-of-range", partition };
     return { kind: "failed", partition, reason: this.retriableReason(new KafkaError(errorCode)) };
   }
+}
+
+function hasEndedTransaction(fetched: Fetched): boolean {
+  if (fetched.kind !== "response") return false;
+  const { batches, lastStableOffset } = fetched.response;
+  return batchesIn(batches).some(
+    (batch) =>
+      batch.length >= BATCH_HEADER_BYTES &&
+      magicOf(batch, 0) === MAGIC_V2 &&
+      isTransactional(batch, 0) &&
+      !isControl(batch, 0) &&
+      baseOffsetOf(batch, 0) < lastStableOffset,
+  );
 }
 
 /** One sentence for each reason, such as "partitions 1, 4 could not be read: the partition has no leader". */

@@ -16,7 +16,14 @@ function scan(
 ) {
   const pieces = [{ partition: 2, batches: storedBatch(40, [value]), aborted: [] }];
   const windows = [{ partition: 2, from: 40, to: 41, pieces, matchesMax: 10 }];
-  const settings = { topic: "t", filter, isBackward: false, output: { columns: [] }, countsSurplus: false };
+  const settings = {
+    topic: "t",
+    filter,
+    isBackward: false,
+    output: { columns: [] },
+    isCommittedOnly: true,
+    countsSurplus: false,
+  };
   return workers.run({ kind: "scan", ...settings, windows }, { owner, schemas, signal: new AbortController().signal });
 }
 

@@ -16,14 +16,20 @@ export interface WorkerSetup {
   readonly position: Float64Array;
 }
 
+export interface Piece extends FetchedPartition {
+  /** If it is absent, all transactions in the batches have ended. */
+  readonly lastStableOffset?: number;
+}
+
 /** Fetch responses that together have every stored batch of a range. */
 export interface Window extends OffsetRange {
-  readonly pieces: readonly FetchedPartition[];
+  readonly pieces: readonly Piece[];
 }
 
 export interface ScanSettings {
   readonly topic: string;
   readonly filter: RecordFilter | null;
+  readonly isCommittedOnly: boolean;
   readonly isBackward: boolean;
   /** Rows with these columns, or lines for `tidemark produce`. */
   readonly output: { readonly columns: readonly FieldPath[] } | "lines";
@@ -59,7 +65,7 @@ interface RecordJob {
   readonly topic: string;
   readonly offset: number;
   /** Starts with the batch that holds `offset`. */
-  readonly piece: FetchedPartition;
+  readonly piece: Piece;
 }
 
 export interface Jobs {

@@ -4,12 +4,8 @@ import {
   compressionCodecs,
   compressionOf,
   hasLogAppendTime,
-  isControl,
-  isTransactional,
 } from "#protocol/records/record-batch.ts";
 import { RecordBatchWriter } from "#protocol/records/record-batch-writer.ts";
-import { AbortedTransactions } from "../../../../client/consumer/aborted-batches.ts";
-import { batchesIn, isVisible } from "../../../../client/consumer/fetched-records.ts";
 import type { ReadRecord } from "../../../../client/consumer/read-record.ts";
 import { framingOf, type RecordPart } from "../../../../client/schemas/wire-format.ts";
 import { ProblemError } from "../../../api/problem.ts";
@@ -18,6 +14,7 @@ import { PLAIN } from "../../../../client/filters/filter.ts";
 import type { Decoder } from "./decoder.ts";
 import type { Jobs } from "./jobs.ts";
 import { OpenBatch, unreadableText } from "./open-batch.ts";
+import { storedBatches } from "./stored-batches.ts";
 import { fieldView } from "./views.ts";
 import { addSchemaIds, emptySchemaIds } from "../../../../client/schemas/schema-ids.ts";
 
@@ -29,7 +26,7 @@ const HEADER_BYTES_MAX = 8 * 1024;
 interface Stored {
   readonly record: ReadRecord;
   readonly batch: Uint8Array;
-  readonly isAborted: boolean;
+  readonly transaction: RecordDetail["transaction"];
 }
 
 /** @throws ProblemError if there is no record at the offset, or its batch cannot be read. */
@@ -38,16 +35,17 @@ export function recordOf({ topic, offset, piece }: Omit<Jobs["copy"]["job"], "ki
   const missing = (why: string): ProblemError =>
     new ProblemError({ kind: "not-found", message: `offset ${offset} of partition ${piece.partition} ${why}` });
   const compacted = "has no record; compaction has removed it";
-  const [batch] = batchesIn(piece.batches);
-  if (batch === undefined) throw missing(compacted);
+  const [first] = storedBatches([piece], place);
+  if (first === undefined) throw missing(compacted);
+  const { bytes: batch, state } = first;
   try {
-    const isAborted = !isVisible(batch, new AbortedTransactions(piece.aborted), place);
+    if (Error.isError(state)) throw state;
     const open = new OpenBatch(batch, place);
     const index = open.indexOf(offset);
     const record = index < open.count ? open.record(index) : null;
     if (record?.offset !== BigInt(offset)) throw missing(compacted);
-    if (isControl(batch, 0)) throw missing("holds a transaction marker, not a record");
-    return { record, batch, isAborted };
+    if (state === "marker") throw missing("holds a transaction marker, not a record");
+    return { record, batch, transaction: state };
   } catch (error) {
     if (!isMalformed(error)) throw error;
     throw new ProblemError({ kind: "limit", message: unreadableText(batch, piece.partition, error) });
@@ -58,7 +56,7 @@ const codecOf = (batch: Uint8Array): CompressionName =>
   Object.entries(compressionCodecs).find(([, codec]) => codec === compressionOf(batch, 0))![0] as CompressionName;
 
 /** Null while a schema is being loaded. */
-export function detailOf({ record, batch, isAborted }: Stored, decoder: Decoder): RecordDetail | null {
+export function detailOf({ record, batch, transaction }: Stored, decoder: Decoder): RecordDetail | null {
   const decoded = decoder.decode(record);
   if (decoded === null) return null;
   const fieldOf = (part: RecordPart): FieldDetail => ({
@@ -73,7 +71,7 @@ export function detailOf({ record, batch, isAborted }: Stored, decoder: Decoder)
     timestampMs: Number(record.timestampMs),
     isLogAppendTime: hasLogAppendTime(batch, 0),
     compression: codecOf(batch),
-    transaction: isAborted ? "aborted" : isTransactional(batch, 0) ? "committed" : null,
+    transaction,
     key: fieldOf("key"),
     value: fieldOf("value"),
     headers: record.headers.slice(0, HEADERS_MAX).map(([name, value]) => ({

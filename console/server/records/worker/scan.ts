@@ -1,14 +1,13 @@
 import { isMalformed } from "#protocol/malformed.ts";
-import { baseOffsetOf, maxTimestampOf } from "#protocol/records/record-batch.ts";
-import { AbortedTransactions } from "../../../../client/consumer/aborted-batches.ts";
-import { batchesIn, isVisible, offsetAfter } from "../../../../client/consumer/fetched-records.ts";
+import { maxTimestampOf } from "#protocol/records/record-batch.ts";
 import type { ReadRecord } from "../../../../client/consumer/read-record.ts";
-import { NO_TALLY } from "../../../api/records.ts";
+import { NO_TALLY, type RecordRow } from "../../../api/records.ts";
 import { CpuYielder } from "./cpu-yielder.ts";
 import type { Decoder } from "./decoder.ts";
 import { type Filter, PLAIN } from "../../../../client/filters/filter.ts";
 import type { ResultOf, ScanJob, ScannedWindow, Step } from "./jobs.ts";
 import { OpenBatch, unreadableText } from "./open-batch.ts";
+import { type StoredBatch, storedBatches } from "./stored-batches.ts";
 import { lineOf, rowOf } from "./views.ts";
 
 interface Tools {
@@ -59,14 +58,6 @@ export function scanSlice(job: ScanJob, tools: Tools): ResultOf<ScanJob> {
 
 type Interruption = Exclude<ScannedWindow["end"], "complete"> | null;
 
-interface StoredBatch {
-  readonly bytes: Uint8Array;
-  readonly from: number;
-  readonly to: number;
-  /** Whether consumers see its records, or why that is not known. */
-  readonly visibility: boolean | Error;
-}
-
 class WindowScan {
   readonly #job: ScanJob;
   readonly #window: ScanJob["windows"][number];
@@ -91,9 +82,9 @@ class WindowScan {
   }
 
   run(): ScannedWindow {
-    const { from, to } = this.#window;
+    const { from, to, pieces } = this.#window;
     const { isBackward } = this.#job;
-    const batches = this.#batches().filter((batch) => batch.to > from && batch.from < to);
+    const batches = storedBatches(pieces, this.#place).filter((batch) => batch.to > from && batch.from < to);
     let interruption: Interruption = null;
     for (const batch of isBackward ? batches.reverse() : batches) {
       interruption = this.#scanBatch(batch);
@@ -108,30 +99,14 @@ class WindowScan {
     return { steps: this.#steps, end: interruption ?? "complete" };
   }
 
-  /** Aborted transactions can only be followed forward, and each response lists its own. */
-  #batches(): StoredBatch[] {
-    return this.#window.pieces.flatMap((piece) => {
-      const aborted = new AbortedTransactions(piece.aborted);
-      return Array.from(batchesIn(piece.batches), (bytes) => {
-        let visibility: boolean | Error;
-        try {
-          visibility = isVisible(bytes, aborted, this.#place);
-        } catch (error) {
-          if (!isMalformed(error)) throw error;
-          visibility = error as Error;
-        }
-        return { bytes, from: baseOffsetOf(bytes, 0), to: offsetAfter(bytes), visibility };
-      });
-    });
-  }
-
   #scanBatch(batch: StoredBatch): Interruption {
-    if (batch.visibility === false) return null;
+    const { state } = batch;
+    if (state === "marker" || (state === "aborted" && this.#job.isCommittedOnly)) return null;
     this.#tools.position[0] = this.#window.partition;
     this.#tools.position[1] = batch.from;
     try {
-      if (batch.visibility !== true) throw batch.visibility;
-      return this.#scanRecords(batch, new OpenBatch(batch.bytes, this.#place));
+      if (Error.isError(state)) throw state;
+      return this.#scanRecords(batch, new OpenBatch(batch.bytes, this.#place), state);
     } catch (error) {
       if (!isMalformed(error)) throw error;
       this.#notes.push(unreadableText(batch.bytes, this.#window.partition, error));
@@ -141,7 +116,7 @@ class WindowScan {
     }
   }
 
-  #scanRecords(batch: StoredBatch, open: OpenBatch): Interruption {
+  #scanRecords(batch: StoredBatch, open: OpenBatch, transaction: RecordRow["transaction"]): Interruption {
     const { from, to } = this.#window;
     const { filter, decoder } = this.#tools;
     const first = batch.from >= from ? 0 : open.indexOf(from);
@@ -159,14 +134,14 @@ class WindowScan {
       const offset = Number(record.offset);
       const isAhead = this.#job.isBackward ? offset < this.#reached : offset >= this.#reached;
       if (!isAhead || offset < Math.max(from, batch.from) || offset >= Math.min(to, batch.to)) continue;
-      if (!this.#scanRecord(record, mayMatch)) return "paused";
+      if (!this.#scanRecord(record, mayMatch, transaction)) return "paused";
       if (done + 1 < end - first && this.#slice.isOver()) return "paused";
     }
     return null;
   }
 
   /** False if the record's schema has not been loaded yet. */
-  #scanRecord(record: ReadRecord, mayMatch: boolean): boolean {
+  #scanRecord(record: ReadRecord, mayMatch: boolean, transaction: RecordRow["transaction"]): boolean {
     const { filter, decoder, position } = this.#tools;
     const { output, isBackward } = this.#job;
     const offset = Number(record.offset);
@@ -184,8 +159,9 @@ class WindowScan {
       this.#tally.unevaluated++;
       this.#filterError ??= verdict;
     } else if (verdict && isSurplus) this.#surplus++;
-    else if (verdict && output !== "lines") this.#endStep(rowOf(record, decoded, { columns: output.columns, filter }));
-    else if (verdict) {
+    else if (verdict && output !== "lines") {
+      this.#endStep(rowOf(record, decoded, { columns: output.columns, filter, transaction }));
+    } else if (verdict) {
       const line = lineOf(record);
       this.#slice.lineBytes += line.length;
       this.#endStep(line);

@@ -52,7 +52,11 @@ export function fieldView(
 export function rowOf(
   record: ReadRecord,
   decoded: Decoded,
-  { columns, filter }: { columns: readonly FieldPath[]; filter: Filter | null },
+  {
+    columns,
+    filter,
+    transaction,
+  }: { columns: readonly FieldPath[]; filter: Filter | null } & Pick<RecordRow, "transaction">,
 ): RecordRow {
   const trees = new Map<string, JsonNode | null>();
   const cellOf = ([part, ...path]: FieldPath): string | null => {
@@ -67,6 +71,7 @@ export function rowOf(
     partition: record.partition,
     offset: Number(record.offset),
     timestampMs: Number(record.timestampMs),
+    transaction,
     key: fieldView(record.key, decoded.key, { bytesMax: KEY_PREVIEW_BYTES }),
     value: fieldView(record.value, decoded.value, { bytesMax: VALUE_PREVIEW_BYTES, filter }),
     cells: columns.map(cellOf),

@@ -9,8 +9,8 @@ import {
   type TailPosition,
 } from "../../../api/records.ts";
 import { follow, problemOf } from "../../lib/server.ts";
-import { Coverage } from "./coverage.ts";
-import { extentOf, isNewestFirst, type View } from "./view.ts";
+import { Coverage, rangesOf } from "./coverage.ts";
+import { extentOf, isNewestFirst, positionText, type View } from "./view.ts";
 
 const PAGE_ROWS = { first: 50, next: 200, search: 500 };
 export const LIVE_ROWS_MAX = 5000;
@@ -57,6 +57,9 @@ export class RecordFeed {
   #positions: Map<number, TailPosition> | null = null;
   /** The topic's partition count at the first read. */
   #partitionCount = 0;
+  /** By partition, as the live tail has reported them. */
+  readonly #stableOffsets = new Map<number, number>();
+  #settling: "idle" | "running" | "due" = "idle";
 
   constructor(view: View) {
     this.view = view;
@@ -212,6 +215,43 @@ export class RecordFeed {
     this.liveTally = sumOf(this.liveTally, event.tally);
     this.coverage.addMessages(event);
     if (!this.#isPaused && held.length > 0) this.#showHeld();
+    this.#changed();
+    for (const { partition, offset } of event.stableOffsets) this.#stableOffsets.set(partition, offset);
+    if (!this.view.query.isCommittedOnly) void this.#settle();
+  }
+
+  /** Updates the pending rows whose transactions have ended, with one request at a time. */
+  async #settle(): Promise<void> {
+    const wasIdle = this.#settling === "idle";
+    this.#settling = "due";
+    if (!wasIdle) return;
+    while (this.#settling === "due" && this.#tailing !== null) {
+      this.#settling = "running";
+      // The live tail reports a failure that lasts, and its next event causes a retry.
+      await this.#readOutcomes(this.#tailing.signal).catch(() => {});
+    }
+    this.#settling = "idle";
+  }
+
+  async #readOutcomes(signal: AbortSignal): Promise<void> {
+    const ended = [...this.live.held, ...this.rows].filter(
+      ({ transaction, partition, offset }) =>
+        transaction === "pending" && offset < (this.#stableOffsets.get(partition) ?? 0),
+    );
+    if (ended.length === 0) return;
+    const extent: Extent = { kind: "ranges", ranges: rangesOf(ended) };
+    const input = { ...this.view.query, columns: [], extent, limit: LIVE_ROWS_MAX, isNewestFirst: true };
+    const outcomes = new Map<string, RecordRow["transaction"]>();
+    await follow("records.read", input, {
+      signal,
+      onEvent({ rows }) {
+        for (const row of rows) outcomes.set(positionText(row), row.transaction);
+      },
+    });
+    const settled = (row: RecordRow): RecordRow =>
+      row.transaction === "pending" ? { ...row, transaction: outcomes.get(positionText(row)) ?? "pending" } : row;
+    this.rows = this.rows.map(settled);
+    this.live = { ...this.live, held: this.live.held.map(settled) };
     this.#changed();
   }
 

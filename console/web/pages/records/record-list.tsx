@@ -9,10 +9,11 @@ import { setParameters, withParameters } from "../../lib/location.ts";
 import { timeText, zoneName } from "../../lib/time.ts";
 import { useVirtualRows } from "../../lib/use-virtual-rows.ts";
 import { Button } from "../../ui/button.tsx";
-import { Time } from "../../ui/values.tsx";
+import { Badge, Time } from "../../ui/values.tsx";
 import { celPath } from "./cel-text.ts";
 import { FieldPreview, Marked } from "./field-preview.tsx";
 import type { RecordFeed } from "./record-feed.ts";
+import { TRANSACTION_NOTES } from "./transaction-notes.ts";
 import { columnsParameter, positionText, type View } from "./view.ts";
 
 export const markedText = ({ query: { filter } }: View): string | null =>
@@ -56,6 +57,15 @@ function Head({ columns }: { columns: readonly FieldPath[] }): VNode {
   );
 }
 
+function TransactionMark({ row: { transaction } }: { row: RecordRow }): VNode | null {
+  if (transaction !== "aborted" && transaction !== "pending") return null;
+  return (
+    <span title={TRANSACTION_NOTES[transaction]}>
+      <Badge tone={transaction === "aborted" ? "bad" : "warning"}>{transaction}</Badge>{" "}
+    </span>
+  );
+}
+
 function Row(props: { row: RecordRow; index: number; isOpen: boolean; marked: string | null }): VNode {
   const { row, marked } = props;
   return (
@@ -77,6 +87,7 @@ function Row(props: { row: RecordRow; index: number; isOpen: boolean; marked: st
         </td>
       ))}
       <td>
+        <TransactionMark row={row} />
         <FieldPreview field={row.value} marked={marked} />
       </td>
     </tr>

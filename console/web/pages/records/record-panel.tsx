@@ -29,12 +29,8 @@ import { FieldSection } from "./field-section.tsx";
 import type { FieldActions } from "./json-view.tsx";
 import { ResendDialog, type ResentRecord } from "./produce-dialogs.tsx";
 import { markedText } from "./record-list.tsx";
+import { TRANSACTION_NOTES } from "./transaction-notes.ts";
 import { columnsParameter, positionText, type View } from "./view.ts";
-
-const TRANSACTION_NOTES = {
-  aborted: "This record's transaction was aborted. Consumers with read_committed do not get it.",
-  pending: "A transaction is still open at or before this offset. Consumers with read_committed wait for its end.",
-} as const;
 
 function actionsFor(view: View): FieldActions {
   const onColumn = (path: FieldPath): void => {
