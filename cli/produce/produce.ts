@@ -34,7 +34,6 @@ export async function produce(topic: string, files: readonly string[], options: 
   const placement = new Placement(topic, options);
   const read = lineReader(options, { encoding: new RecordEncoding(schemas, warn), placement });
   const inputs = files.length === 0 ? [STANDARD_INPUT] : files.map(openedFile);
-  const lastPartition = options.format === "json" && placement.keepsPartitions ? await lastPartitionIn(inputs) : -1;
   const { compression } = options;
   const access = await brokerAccess(options);
   const onWait = (why: string): void => warn(`topic ${topic}: ${why}; retrying for up to two minutes`);
@@ -43,6 +42,8 @@ export async function produce(topic: string, files: readonly string[], options: 
   const onCreated = (count: number): void => void (creationNotice = reportCreation(access, topic, count));
   const producer = await TopicProducer.connected(access, { topic, acks, compression, onWait, onCreated });
   await schemas.open(producer.client, options);
+  // This reads whole files, so a wrong address or password is reported first.
+  const lastPartition = options.format === "json" && placement.keepsPartitions ? await lastPartitionIn(inputs) : -1;
   const hash = options.partitioner === "librdkafka" ? "librdkafka" : "java";
   const choice = new Partitioner(Math.floor(Math.random() * 2 ** 31), hash);
   const leaders = async (): Promise<readonly number[]> => {
