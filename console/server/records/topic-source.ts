@@ -43,6 +43,7 @@ interface SourceOptions {
 /** The special timestamp of ListOffsets for the local log start (KIP-405). */
 const EARLIEST_LOCAL = -4n;
 const NO_LEADER = "the partition has no leader";
+const THROTTLED_TRIES_MAX = 20;
 
 /**
  * One topic as one request reads it. It joins no group and creates no topic. Methods throw a ProblemError for what
@@ -261,7 +262,12 @@ export class TopicSource {
     const ended = new Set(fetched.filter(hasEndedTransaction).map(({ partition }) => partition));
     if (ended.size === 0) return fetched;
     const again = from.filter(({ partition }) => ended.has(partition));
-    const committed = (await this.fetch(again, { isCommittedOnly: true, awaitsDownload })).map((one) =>
+    let second: Fetched[] = [];
+    // A throttled fetch has no records. Starting over would spend the viewer's quota on the first fetch each time.
+    for (let tries = 0; second.length === 0 && tries < THROTTLED_TRIES_MAX; tries++) {
+      second = await this.fetch(again, { isCommittedOnly: true, awaitsDownload });
+    }
+    const committed = second.map((one) =>
       one.kind === "response" ? { ...one, response: { ...one.response, visibleEnd: one.response.highWatermark } } : one,
     );
     return [...fetched.filter(({ partition }) => !ended.has(partition)), ...committed];
