@@ -160,3 +160,11 @@ test("a small partition is expected to return its size, not that of the fetch", 
   scan.onResponse(fetchFromLog(log, scan.nextFetch));
   expect(scan.expectedBytes).toBe(Buffer.concat(log).length);
 });
+
+test("a record that a fetch with read_committed returns after its last stable offset is not pending", async () => {
+  const batches = storedBatch(0, ["a"], { producer: { id: 1, epoch: 0, baseSequence: 0 }, isTransactional: true });
+  const pieces = [{ partition: 0, batches, aborted: [], lastStableOffset: 0 }];
+  const window = { partition: 0, from: 0, to: 1, pieces, matchesMax: 1 };
+  const { scanned } = await runner.run(scanJob([window], { isBackward: false }));
+  expect(scanned[0]!.steps[0]!.match).toMatchObject({ transaction: "committed" });
+});

@@ -106,7 +106,9 @@ class WindowScan {
     this.#tools.position[1] = batch.from;
     try {
       if (Error.isError(state)) throw state;
-      return this.#scanRecords(batch, new OpenBatch(batch.bytes, this.#place), state);
+      // Kafka reads the last stable offset before the records, so a response with read_committed may go beyond it.
+      const transaction = state === "pending" && this.#job.isCommittedOnly ? "committed" : state;
+      return this.#scanRecords(batch, new OpenBatch(batch.bytes, this.#place), transaction);
     } catch (error) {
       if (!isMalformed(error)) throw error;
       this.#notes.push(unreadableText(batch.bytes, this.#window.partition, error));
