@@ -176,3 +176,18 @@ test("a cancelled export saves no file, and no longer counts as a read of the se
   }
   expect(downloads).toEqual([]);
 });
+
+test("an export that breaks off saves no file, and does not count its records as exported", async () => {
+  const page = await browser.open(running, { path: "topics/orders" });
+  const [dialog, downloads] = [page.getByRole("dialog"), [] as unknown[]];
+  page.on("download", (download) => void downloads.push(download));
+  await page.route("**/records.export", async (route) => {
+    const response = await route.fetch();
+    await route.fulfill({ response, body: (await response.text()).replace('{"end":true}\n', "") });
+  });
+  await button(page, "Export").click();
+  await button(dialog, "Export").click();
+  await expectText(dialog, "No file was saved");
+  expect(await dialog.innerText()).not.toContain("records exported");
+  expect(downloads).toEqual([]);
+});

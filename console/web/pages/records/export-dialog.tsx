@@ -89,6 +89,7 @@ export function ExportDialog({ onClose, ...props }: ExportProps): VNode {
   const save = async (): Promise<void> => {
     const extent: Extent = scope === "all" ? extentOf(view) : { kind: "ranges", ranges: rangesOf(rows) };
     setOmissions([]);
+    setProgress(null);
     const { signal } = closing;
     const { count, missing } = await saveExport({ ...query, extent }, { signal, onProgress: setProgress });
     if (missing.length > 0)
@@ -118,7 +119,7 @@ export function ExportDialog({ onClose, ...props }: ExportProps): VNode {
       {!query.isCommittedOnly && (
         <Notice tone="warning">Records of aborted and open transactions are exported too, without a mark.</Notice>
       )}
-      {progress !== null && (
+      {progress !== null && problem === null && (
         <p class="row muted">
           <Bar share={progress.share} tone="accent" />
           {`${counted(progress.count, "record")} exported`}
@@ -126,6 +127,7 @@ export function ExportDialog({ onClose, ...props }: ExportProps): VNode {
       )}
       <Notes notes={omissions} />
       {problem !== null && <ProblemNotice problem={problem} />}
+      {problem !== null && <p>No file was saved.</p>}
       {command !== null && query.filter !== null && hasRegistry && (
         <p class="muted">
           The filter sees decoded records, so add this console's <code>--schema-registry</code> to the following
