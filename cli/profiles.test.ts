@@ -6,6 +6,7 @@ import { targetText } from "./client/confirmation.ts";
 import { applyProfile } from "./profiles/apply-profile.ts";
 import { profileOf } from "./profiles/profiles.ts";
 import { program } from "./program.ts";
+import { clusterRegistry } from "./schemas/with-registry.ts";
 
 /** Stored files, which later versions must still read. */
 const STORED = {
@@ -13,6 +14,7 @@ const STORED = {
   staging: '{"cluster":"kafka/events","kubeconfig":"/k","context":"staging"}',
   local: '{"data":"/d"}',
   file: '{"commandConfig":"/f"}',
+  guarded: '{"bootstrap":"p:1","protected":true}',
   misspelt: '{"bootstrp":"p:1"}',
   empty: "{}",
   cut: '{"data',
@@ -107,4 +109,13 @@ test("a profile stores the file of KUBECONFIG that defines its context", async (
   } finally {
     env.restore();
   }
+});
+
+test("a profile without a registry gets the command that adds one, and keeps its other options", async () => {
+  const env = jest.replaceProperty(process, "env", { XDG_CONFIG_HOME: home });
+  const access = clusterRegistry({ data: home, bootstrap: "p:1", profile: "guarded" }, "--url");
+  env.restore();
+  await expect(access).rejects.toThrow(
+    "`tidemark profiles set guarded --bootstrap p:1 --schema-registry URL --protected`",
+  );
 });

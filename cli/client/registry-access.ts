@@ -15,10 +15,10 @@ const URL_DEFAULT = "http://127.0.0.1:8082";
 
 /**
  * The built-in schema registry of the cluster that the options select, with that cluster's credentials.
- * @param urlFlag  The option that names a registry by its URL, for messages.
+ * @param remedy  How to name a registry by its URL, for messages.
  * @throws TidemarkError BAD_INPUT, PEER_UNREACHABLE, REFUSED.
  */
-export async function registryAccess(options: ClientOptions, urlFlag: string): Promise<RegistryAccess> {
+export async function registryAccess(options: ClientOptions, remedy: string): Promise<RegistryAccess> {
   const { bootstrap, cluster, data, isDataNamed = false, commandConfig, kubeconfig, context } = options;
   if (cluster === undefined) await waitForStart(data);
   const config = commandConfig === undefined ? null : configIn(commandConfig);
@@ -31,7 +31,7 @@ export async function registryAccess(options: ClientOptions, urlFlag: string): P
   rejectKubernetesOptions(options);
   const servers = bootstrap ?? (isDataNamed ? null : (config?.bootstrap ?? null));
   if (servers !== null && !isClusterOf(data, servers)) {
-    const says = `Kafka brokers do not advertise the URL of a schema registry; pass it with ${urlFlag}`;
+    const says = `Kafka brokers do not advertise the URL of a schema registry; ${remedy}`;
     throw new TidemarkError("BAD_INPUT", says);
   }
   const live = await brokersOn(data, { isNamed: isDataNamed });

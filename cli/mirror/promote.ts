@@ -288,7 +288,7 @@ async function releaseSchemas(
     const security = commandConfig === undefined ? undefined : configIn(commandConfig).security;
     const access =
       url === null
-        ? await registryAccess(options, "--to-registry")
+        ? await registryAccess(options, "pass it with --to-registry")
         : directAccess({ name: url, endpoints: [endpointOf(url, security)] });
     const session = new RegistrySession(access);
     await endImportMode(new RegistryApi(session), { all, selected: new Set(promoted), includesShared }).finally(() => {

@@ -51,7 +51,7 @@ export async function registriesOf(
   if (from === null) return null;
   const target =
     to === null
-      ? await registryAccess(options, "--to-registry")
+      ? await registryAccess(options, "pass it with --to-registry")
       : directAccess({ name: to.url, endpoints: [endpointOf(to.url, security)] });
   return {
     source: new RegistryApi(new RegistrySession(directAccess({ name: from.url, endpoints: [from] }))),

@@ -22,6 +22,8 @@ export type Profile = { [Key in ProfileKey]?: string } & {
   protected?: boolean;
 };
 
+export const PROFILE_KEYS = Object.keys(PROFILE_FLAGS) as ProfileKey[];
+
 const SELECTORS = ["cluster", "bootstrap", "data", "commandConfig"] as const;
 const NAME = /^[A-Za-z0-9][\w.-]{0,62}$/;
 const EXTENSION = ".json";
@@ -33,6 +35,12 @@ export function reject(message: string): never {
 /** The option that decides which cluster the profile selects. */
 export const selectorOf = (profile: Profile): ProfileKey | undefined =>
   SELECTORS.find((key) => profile[key] !== undefined);
+
+/** The options with which `tidemark profiles set` stores the profile. */
+export function optionWordsOf(profile: Profile): string[] {
+  const words = PROFILE_KEYS.flatMap((key) => (profile[key] === undefined ? [] : [PROFILE_FLAGS[key], profile[key]]));
+  return [...words, ...(profile.protected === true ? ["--protected"] : [])];
+}
 
 /** Each profile has its own file, so that concurrent changes and a damaged file affect no other profile. */
 export class ProfileFiles {

@@ -7,19 +7,24 @@ import { registrySettings } from "../client/registry-options.ts";
 import { bootstrapOf } from "../client/running.ts";
 import { endWithReader, FAILED, warn } from "../terminal/exit.ts";
 import { type Output, print } from "../terminal/table.ts";
-import { type Profile, PROFILE_FLAGS, ProfileFiles, type ProfileKey, reject, selectorOf } from "./profile-files.ts";
+import {
+  optionWordsOf,
+  type Profile,
+  PROFILE_FLAGS,
+  PROFILE_KEYS,
+  ProfileFiles,
+  type ProfileKey,
+  reject,
+  selectorOf,
+} from "./profile-files.ts";
 
 interface OutputOptions {
   readonly output: Output;
 }
 
-const KEYS = Object.keys(PROFILE_FLAGS) as ProfileKey[];
 const PATH_KEYS = ["data", "kubeconfig", "commandConfig", "schemaRegistryAuthFile", "schemaRegistryCaFile"];
 
-function optionsText(profile: Profile): string {
-  const words = KEYS.flatMap((key) => (profile[key] === undefined ? [] : [PROFILE_FLAGS[key], profile[key]]));
-  return [...words, ...(profile.protected === true ? ["--protected"] : [])].join(" ");
-}
+const optionsText = (profile: Profile): string => optionWordsOf(profile).join(" ");
 
 /** Errors do not quote the value, which may be a secret that was passed in place of its file. */
 function storedValue(key: ProfileKey, value: string): string {
@@ -34,7 +39,7 @@ function storedValue(key: ProfileKey, value: string): string {
 /** The profile for these options, validated without a connection. @throws TidemarkError BAD_INPUT */
 export async function profileOf(options: Profile): Promise<Profile> {
   const profile: Profile = {};
-  for (const key of KEYS) {
+  for (const key of PROFILE_KEYS) {
     const value = options[key];
     if (value !== undefined) profile[key] = storedValue(key, value);
   }

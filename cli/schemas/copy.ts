@@ -3,14 +3,13 @@ import { type CopyReport, copySchemas } from "../../client/schemas/registry/copy
 import type { RegistryApi } from "../../client/schemas/registry/registry-api.ts";
 import type { RegistrySettings } from "../../client/schemas/registry-settings.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
-import { registryAccess } from "../client/registry-access.ts";
 import { directAccess } from "../client/registry-endpoints.ts";
 import { registrySettingsOf } from "../client/registry-options.ts";
 import { exitWith, FAILED, INTERRUPTED, warn } from "../terminal/exit.ts";
 import { onSignals, STOP_SIGNALS } from "../terminal/signals.ts";
 import { StatusLine } from "../terminal/progress-line.ts";
 import { type Output, print } from "../terminal/table.ts";
-import { withAccess } from "./with-registry.ts";
+import { clusterRegistry, withAccess } from "./with-registry.ts";
 
 type Side = "from" | "to";
 
@@ -44,7 +43,7 @@ export async function copy(options: CopyOptions): Promise<void> {
     const settings = sides[side];
     const access = settings && directAccess({ name: settings.url, endpoints: [settings] });
     return withAccess(
-      access ?? (await registryAccess(options, `--${side}, instead of the options that select a cluster`)),
+      access ?? (await clusterRegistry(options, `--${side}, instead of the options that select a cluster`)),
       use,
     );
   };

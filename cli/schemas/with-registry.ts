@@ -1,20 +1,33 @@
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import { RegistryApi } from "../../client/schemas/registry/registry-api.ts";
 import { RegistrySession } from "../../client/schemas/registry/registry-session.ts";
 import { type ClientOptions, configIn, rejectKubernetesOptions } from "../client/broker-access.ts";
 import { registryAccess } from "../client/registry-access.ts";
 import { directAccess, endpointOf, type RegistryAccess } from "../client/registry-endpoints.ts";
 import { type RegistryChoice, registrySettingsOf } from "../client/registry-options.ts";
+import { optionWordsOf, ProfileFiles } from "../profiles/profile-files.ts";
 import type { Output } from "../terminal/table.ts";
 
 export interface SchemasOptions extends ClientOptions, RegistryChoice {
   readonly output: Output;
 }
 
+/** `profiles set` replaces all options, so the command repeats those that the profile has. */
+function profileRemedy(name: string): string {
+  const options = optionWordsOf({ ...new ProfileFiles(process.env).read(name), schemaRegistry: "URL" });
+  const command = shellCommand(["profiles", "set", ...options], [name]);
+  return `add it to the profile with \`${command}\`; for its credentials and CA, see \`tidemark profiles set --help\``;
+}
+
+/** The registry of the selected cluster. `urlFlag` names a registry instead, but cannot be used with a profile. */
+export const clusterRegistry = (options: ClientOptions, urlFlag: string): Promise<RegistryAccess> =>
+  registryAccess(options, options.profile === undefined ? `pass it with ${urlFlag}` : profileRemedy(options.profile));
+
 /** A registry at a URL gets only the credentials that were named for it, never those of a data directory. */
 async function accessOf(options: SchemasOptions): Promise<RegistryAccess> {
   const settings = registrySettingsOf(options, { url: "--url", authFile: "--auth-file", caFile: "--ca-file" });
-  if (settings === null) return registryAccess(options, "--url");
+  if (settings === null) return clusterRegistry(options, "--url");
   rejectKubernetesOptions(options);
   const { url, authorization, ca } = settings;
   const configured = endpointOf(url, options.commandConfig ? configIn(options.commandConfig).security : undefined);

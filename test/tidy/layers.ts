@@ -221,7 +221,8 @@ const cli: readonly Layer[] = [
     may: [...commands, "common", "mirror"],
     hint: "the command selects two clusters, and mirror/ does the rest",
   },
-  ...["cli/access", "cli/brokers", "cli/groups", "cli/schemas", "cli/set-aside", "cli/transactions"].map(commandLayer),
+  ...["cli/access", "cli/brokers", "cli/groups", "cli/set-aside", "cli/transactions"].map(commandLayer),
+  { path: "cli/schemas", may: [...commands, "cli/profiles/profile-files"], hint: commandHint },
   {
     path: "cli/doctor",
     may: [
