@@ -1,4 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import type { ConfigResource } from "#contract/admin-calls.ts";
 import { UNSET_THROTTLE_COMMAND } from "#contract/throttles.ts";
 import type { AdminClient } from "../client/admin/admin-client.ts";
@@ -45,7 +46,8 @@ function resourceOf({ topic, broker, group }: ConfigOptions): ConfigResource {
   return { kind: "broker", name: broker === "all" ? "" : broker! };
 }
 
-const optionOf = ({ kind, name }: ConfigResource): string => `--${kind} ${name || "all"}`;
+const optionWords = ({ kind, name }: ConfigResource): string[] => [`--${kind}`, name || "all"];
+const optionOf = (resource: ConfigResource): string => optionWords(resource).join(" ");
 
 /** `tidemark configs show`: what is set, with `--all` what is in force. */
 export async function showConfigs(options: ConfigOptions & { readonly all?: boolean }): Promise<void> {
@@ -108,8 +110,12 @@ async function change(options: ConfigOptions, changes: ConfigChanges): Promise<v
     const unchanged = await keysNotSet(client, resource, unset);
     await alterConfigs(client, resource, changes);
     const owner = optionOf(resource);
-    for (const key of unchanged) warn(`warning: ${key} was not set for ${owner}; see \`tidemark configs show\``);
-    if (unset.length === 0) await warnIfMisspelt(client, { kind: "group", name: options.group, undo: "configs unset" });
+    const show = shellCommand(["configs", "show", ...optionWords(resource)]);
+    for (const key of unchanged) warn(`warning: ${key} was not set for ${owner}; see \`${show}\``);
+    if (unset.length > 0) return;
+    const keys = changes.map(([key]) => key);
+    const undo = shellCommand(["configs", "unset", ...optionWords(resource)], keys);
+    await warnIfMisspelt(client, { kind: "group", name: options.group, undo });
   });
   warnOfTinyRetention(changes);
   const rows = changes.map(([key, value]) => [value === null ? `${key} is unset` : `${key}=${value}`]);

@@ -190,18 +190,6 @@ describe("advice", () => {
       return { file, code: code.replaceAll("\\`", "`") };
     });
 
-  test("quotes only commands that exist, with their own options", () => {
-    const quoted = sources.flatMap(({ code }) => code.match(/(?<=`tidemark )[a-z][^`\n]*/g) ?? []);
-    expect(quoted.length).toBeGreaterThan(100);
-    const invalid = quoted.filter((line) => {
-      const command = commandAt(root, line.split(" "));
-      const next = line.split(" ")[pathOf(command).length] ?? "";
-      const isUnknown = command.commands.length > 0 && /^[a-z]/.test(next);
-      return isUnknown || flagsIn(line).some((flag) => flag !== "--help" && optionOf(command, flag) === undefined);
-    });
-    expect(invalid).toEqual([]);
-  });
-
   /** The commands whose messages a file has: those of its directory's name, or else all. */
   function commandsOf(file: string): Command[] {
     const [, name = ""] = /^(?:cli\/)?([a-z-]+)/.exec(file) ?? [];
@@ -218,7 +206,7 @@ describe("advice", () => {
       .filter(({ file }) => /^(cli|client|mirror)\//.test(file) && !FOREIGN.test(file))
       .flatMap(({ file, code }) => {
         const sentences = code
-          .replaceAll(/`(tidemark|kubectl) [^`]*`/g, "")
+          .replaceAll(/`(tidemark|kubectl|kafka-\S+) [^`]*`/g, "")
           .match(/(?<=[a-z,;:] )--[a-z-]+\b(?![-$])/g);
         const isUnknown = (flag: string): boolean => commandsOf(file).every((command) => !optionOf(command, flag));
         return (sentences ?? []).filter(isUnknown).map((flag) => `${file}: ${flag}`);

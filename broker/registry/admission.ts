@@ -14,14 +14,14 @@ const CONTEXTS_SHARE = 0.02;
 const USER_CONTEXTS_SHARE = CONTEXTS_SHARE / 4;
 
 const FULL =
-  "The schema registry is full; permanently delete unused subjects (tidemark schemas usage lists the largest), " +
+  "The schema registry is full; permanently delete unused subjects (`tidemark schemas usage` lists the largest), " +
   "or give the brokers more memory.";
 const TOO_MANY_SETTINGS =
   "The schema registry has too many settings; register a schema in the subject first, " +
-  "or remove unused settings (tidemark schemas usage lists them).";
+  "or remove unused settings (`tidemark schemas usage` lists them).";
 const TOO_MANY_CONTEXTS =
   "The schema registry or this user has too many contexts; use an existing context, " +
-  "or have an administrator run tidemark schemas delete-context.";
+  "or have an administrator run `tidemark schemas delete-context CONTEXT`.";
 
 /** Why the changes must not be stored, or null. A problem is counted as a rejection. */
 export function memoryProblem(execution: Execution, changes: readonly Change[], memory: StatePool): string | null {

@@ -31,7 +31,7 @@ class Stop extends Error {
 
 function stopOf({ code, status, message }: RegistryFailure, place?: string): Stop {
   if (code === RegistryErrorCode.possiblyLost) {
-    const remedy = "Import the lost schemas, or run tidemark schemas accept-loss.";
+    const remedy = "Import the lost schemas, or run `tidemark schemas accept-loss`.";
     return new Stop("loss", `The registry may have lost versions, so none is registered. ${remedy}`);
   }
   if (status >= 500) return new Stop("unavailable", message);

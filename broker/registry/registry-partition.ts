@@ -58,7 +58,7 @@ export const unavailable = (problem: string, retry?: LeaderResponse["retry"]): L
 
 const MOVED = unavailable("its leader is changing; retry", "unchanged");
 const NOT_LOADED = unavailable(
-  `its leader has not loaded ${SCHEMAS_TOPIC}; retry, and run tidemark status if this persists`,
+  `its leader has not loaded ${SCHEMAS_TOPIC}; retry, and run \`tidemark status\` if this persists`,
   "unchanged",
 );
 const UNCOMMITTED = `too few replicas of ${SCHEMAS_TOPIC} are in sync; retry when the brokers are back`;

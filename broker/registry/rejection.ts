@@ -23,5 +23,5 @@ export const rejectLost = (what: string): never =>
   reject(
     "possiblyLost",
     `${what} not found, but the registry's topic may have lost records; ` +
-      "import it if it existed, or run tidemark schemas accept-loss.",
+      "import it if it existed, or run `tidemark schemas accept-loss`.",
   );

@@ -1,4 +1,6 @@
 import { TidemarkError } from "#base/errors.ts";
+import { shellCommand } from "#base/shell-command.ts";
+import { aclOptions } from "#contract/access-options.ts";
 import { type AclRow, CLUSTER_NAME, operations, type PatternType, type ResourceType } from "#contract/acls.ts";
 import { principalIn, spelled, userNameOf } from "#contract/matchable.ts";
 import { ADMIN_PRINCIPAL, isGroupPrincipal, principalOf } from "#contract/users.ts";
@@ -100,7 +102,7 @@ export async function addAcl(user: string, operation: string, options: AclOption
     if (!isNew) warn("the ACL exists already");
     for (const problem of warnings) warn(`warning: the ACL ${isNew ? "was added" : "exists"}, but ${problem}`);
     if (isLiteral || !isNew) return;
-    const undo = "acls remove";
+    const undo = shellCommand(["acls", "remove", ...aclOptions(row)], [user, operation]);
     if (!isGroupPrincipal(user)) await warnIfMisspelt(client, { kind: "user", name: userNameOf(user), undo });
     if (row.patternType === "PREFIXED") return;
     for (const kind of ["topic", "group"] as const) await warnIfMisspelt(client, { kind, name: options[kind], undo });

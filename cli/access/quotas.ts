@@ -1,4 +1,6 @@
 import { TidemarkError } from "#base/errors.ts";
+import { shellCommand } from "#base/shell-command.ts";
+import { entityOptions } from "#contract/access-options.ts";
 import { nameProblem, userNameOf, userProblem } from "#contract/matchable.ts";
 import {
   type QuotaEntity,
@@ -94,7 +96,8 @@ export async function setQuotas(words: readonly string[], options: QuotaOptions)
   await withAdmin(options, async (client) => {
     await alterQuotas(client, { entity: quota.entity, values: { ...quota.quotas } });
     if (options.literal === true) return;
-    await warnIfMisspelt(client, { kind: "user", name: quota.entity.user, undo: "quotas remove" });
+    const undo = shellCommand(["quotas", "remove", ...entityOptions(quota.entity)], Object.keys(quota.quotas));
+    await warnIfMisspelt(client, { kind: "user", name: quota.entity.user, undo });
   });
   print(options.output, { json: quota, rows: [HEAD, ...rowsOf(quota)] });
 }

@@ -57,7 +57,7 @@ export async function restoreTopic(
     const json = { topic, name, point, restored: !validateOnly };
     print(options.output, { json, rows: [[name === topic ? did : `${did} as ${name}`]] });
     if (validateOnly || options.output === "json") return;
-    const command = shellCommand(["backup", "resume-retention", name]);
+    const command = shellCommand(["backup", "resume-retention"], [name]);
     warn(`retention is paused for ${name}; check the restored data, then run \`${command}\` on this cluster`);
   });
 }

@@ -1,6 +1,5 @@
 import { isTidemarkError } from "#base/errors.ts";
 import { intendedName } from "#base/nearest.ts";
-import { shellWord } from "#base/shell-command.ts";
 import type { BrokerAccess } from "../../client/access.ts";
 import { AdminClient } from "../../client/admin/admin-client.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
@@ -42,7 +41,7 @@ export async function warnIfMisspelt(client: AdminClient, { kind, name, undo }: 
   if (!name || name === "*") return;
   const intended = intendedName(name, (await ifAvailable(lookups[kind](client))) ?? []);
   if (intended === null) return;
-  warn(`warning: found no ${kind} ${name}; if you meant ${intended}, undo this with \`tidemark ${undo}\``);
+  warn(`warning: found no ${kind} ${name}; if you meant ${intended}, undo this with \`${undo}\``);
 }
 
 /** For a topic or group that the command has created as a side effect. */
@@ -56,6 +55,5 @@ export async function warnIfCreatedByMistake(
   const others = names.filter((other) => other !== name);
   const intended = intendedName(name, others);
   if (intended === null) return;
-  const command = `tidemark ${undo} ${shellWord(name)}`;
-  warn(`warning: this command uses ${kind} ${name}; if you meant ${intended}, undo this with \`${command}\``);
+  warn(`warning: this command uses ${kind} ${name}; if you meant ${intended}, undo this with \`${undo}\``);
 }

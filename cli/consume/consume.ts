@@ -1,5 +1,5 @@
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import { shellWord } from "#base/shell-command.ts";
+import { shellCommand, shellWord } from "#base/shell-command.ts";
 import type { BrokerAccess } from "../../client/access.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
 import { warnIfCreatedByMistake } from "../client/misspellings.ts";
@@ -61,7 +61,8 @@ function checkGroup(options: ConsumeOptions, start: Start): void {
   if (start.kind === "beginning" || start.kind === "end") return;
   throw new TidemarkError(
     "BAD_INPUT",
-    "with --group, the start must be beginning or end; use `tidemark groups reset` for other offsets",
+    "with --group, the start must be beginning or end; " +
+      "use `tidemark groups reset GROUP --topic TOPIC --to OFFSET` for other offsets",
   );
 }
 
@@ -265,7 +266,11 @@ class Reading {
     const follows = this.#options.untilEnd !== true && until === null;
     let nameCheck = null as Promise<void> | null;
     const onNoOffsets = (): void => {
-      nameCheck ??= warnIfCreatedByMistake(access, { kind: "group", name: group, undo: "groups delete" });
+      nameCheck ??= warnIfCreatedByMistake(access, {
+        kind: "group",
+        name: group,
+        undo: shellCommand(["groups", "delete"], [group]),
+      });
     };
     const isOutputClosed = closedOutputCheck(process.stdout.fd);
     this.#groupReader = new GroupReader(this.#client, this.#reader, { topic, group, start, follows, onNoOffsets });

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import type { Command, Option } from "commander";
 import { withoutSecrets } from "#base/redaction.ts";
-import { shellWord } from "#base/shell-command.ts";
+import { DATA_OR_COMMAND, optionsPartOf, quotedCommand } from "#base/shell-command.ts";
 import { flagsIn, optionOf } from "../terminal/command-options.ts";
 import { commandAt, connectionOptionsOf, pathOf, rootOf } from "./command-tree.ts";
 
@@ -26,19 +26,6 @@ const PROFILE_CONFLICTS = [...TARGET_FLAGS, ...KUBECONFIG_FLAGS];
 
 /** Their values are names, which may resemble credentials: OpenShift's contexts are `project/host:6443/user@domain`. */
 const NAME_FLAGS = ["--data", "--cluster", "--context", "--profile"];
-
-/** A value in a suggested command. It may contain backticks and options. */
-const SHELL_QUOTES = /'[^']*'|\\'/g;
-/** Messages put the user's data in double quotes. `excerpt` replaces the end of a long string with dots. */
-const QUOTED_DATA = /"(?:\\.|[^"\\])*(?:"|\.{3})/;
-/** Matches data too, so that a command inside it is skipped. Only a command has the group, with its arguments. */
-const DATA_OR_COMMAND = new RegExp(
-  `${QUOTED_DATA.source}|(?<![^\\s(])\`tidemark ((?:${SHELL_QUOTES.source}|[^\`'\\\\])+)\``,
-  "g",
-);
-
-/** Keeps the length, so that indexes apply to `line`. */
-const withoutValues = (line: string): string => line.replaceAll(SHELL_QUOTES, ({ length }) => "_".repeat(length));
 
 const sourceOf = (command: Command, option: Option): string | undefined =>
   command.getOptionValueSource(option.attributeName());
@@ -91,10 +78,10 @@ function printableValue(command: Command, option: Option): string {
 
 /** Quotes a command, whose arguments are `line`, with the values that `options` have in `command`. */
 function quotedWith(command: Command, line: string, options: readonly Option[]): string {
-  const added = options.map((option) => ` ${option.long} ${shellWord(printableValue(command, option))}`).join("");
-  // Everything after `--` is an argument.
-  const end = withoutValues(line).search(/ -- |$/);
-  return `\`tidemark ${line.slice(0, end)}${added}${line.slice(end)}\``;
+  return quotedCommand(
+    line,
+    options.flatMap((option) => [option.long!, printableValue(command, option)]),
+  );
 }
 
 /** `line` has the arguments of a suggested command. Returns it in backticks, for the cluster of `command`. */
@@ -102,7 +89,7 @@ function addressed(command: Command, line: string): string {
   const unchanged = quotedWith(command, line, []);
   const suggested = commandAt(rootOf(command), line.split(" "));
   const accepted = suggested.commands.length > 0 ? [] : connectionOptionsOf(suggested).map(({ long }) => long!);
-  const written = flagsIn(withoutValues(line));
+  const written = flagsIn(optionsPartOf(line));
   if (accepted.length === 0 || written.includes("--help")) return unchanged;
 
   // `up` has no connection options, but its data directory selects its cluster.

@@ -1,9 +1,8 @@
 import { describeRanges } from "#base/offset-ranges.ts";
 import type { DamageState, PartitionDamage } from "#contract/partition-damage.ts";
-import { describeSkip, SKIP_BLOCKED, type SkipAdvice, skipArguments } from "#contract/skip-advice.ts";
+import { describeSkip, SKIP_BLOCKED, type SkipAdvice, skipCommand } from "#contract/skip-advice.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import type { TopicPartition } from "../../client/topic-partition.ts";
-import { shellCommand } from "#base/shell-command.ts";
 import { clusterArguments } from "../client/cluster-arguments.ts";
 import { table } from "../terminal/table.ts";
 
@@ -19,14 +18,13 @@ const STATES: Readonly<Record<DamageState, string>> = {
   failed: "failed",
 };
 
-export const skipCommand = (skip: TopicPartition & SkipAdvice, options: ClientOptions): string =>
-  shellCommand([...skipArguments(skip), ...clusterArguments(options)]);
-
 function lossLines(one: DamagedPartition, options: ClientOptions): string[] {
   const canSkip = one.skippable.length > 0;
   const where = one.absentBrokers.length > 0 ? " on a running broker" : "";
   const offsets = describeRanges(canSkip ? one.skippable : one.noIntactCopy);
-  const advice = canSkip ? [`${describeSkip(one)}:`, `  ${skipCommand(one, options)}`] : [SKIP_BLOCKED];
+  const advice = canSkip
+    ? [`${describeSkip(one)}:`, `  ${skipCommand(one, clusterArguments(options))}`]
+    : [SKIP_BLOCKED];
   return ["", `${one.topic}-${one.partition} has no intact copy of offsets ${offsets}${where}.`, ...advice];
 }
 

@@ -1,14 +1,14 @@
 import { TidemarkError } from "#base/errors.ts";
 import { commonRanges, describeRanges, type OffsetRanges } from "#base/offset-ranges.ts";
-import { offsetsArgument } from "#contract/skip-advice.ts";
+import { offsetsArgument, skipCommand } from "#contract/skip-advice.ts";
 import { requestSkip } from "../../client/admin/skip-requests.ts";
 import { withAdmin } from "../client/with-admin.ts";
 import type { AdminClient } from "../../client/admin/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
+import { clusterArguments } from "../client/cluster-arguments.ts";
 import { RetryBudget } from "../../client/retry-budget.ts";
 import type { TopicPartition } from "../../client/topic-partition.ts";
 import { type Output, print } from "../terminal/table.ts";
-import { skipCommand } from "./damage-report.ts";
 import { damagedPartitions } from "../../client/admin/damage-requests.ts";
 
 interface SkipOptions extends ClientOptions {
@@ -30,7 +30,7 @@ export async function skipDamaged(topic: string, options: SkipOptions): Promise<
   await withAdmin(options, async (client) => {
     const lost = await requestSkip(client, at, { validateOnly: true, declaredLost });
     const found = `${name} has no intact copy of offsets ${describeRanges(lost)}`;
-    const command = skipCommand({ ...at, skippable: lost, absentBrokers: declaredLost }, options);
+    const command = skipCommand({ ...at, skippable: lost, absentBrokers: declaredLost }, clusterArguments(options));
     const advice = `to skip these records permanently, run \`${command}\``;
     if (options.dryRun === true) {
       return print(options.output, { json: { ...at, ranges: lost, skipped: false }, rows: [[`${found}; ${advice}`]] });

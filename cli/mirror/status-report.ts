@@ -173,7 +173,7 @@ export function reportLines(report: MirrorReport): string[] {
   const { topics, promoted } = report;
   const issues = issueSection(report);
   if (topics.length + promoted.length === 0) {
-    if (issues.length === 0) return ["no topic is mirrored; start with `tidemark mirror check`"];
+    if (issues.length === 0) return ["no topic is mirrored; start with `tidemark mirror check --from HOST:PORT`"];
     return ["no topic is mirrored", "", ...issues.map(printable)];
   }
   const sources = new Set([...topics, ...promoted].map(({ sourceClusterId }) => sourceClusterId));

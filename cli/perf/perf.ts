@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { TidemarkError } from "#base/errors.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import { AdminClient } from "../../client/admin/admin-client.ts";
 import { requestDeletion, requestTopic } from "../../client/admin/topic-requests.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
@@ -72,7 +73,7 @@ async function measureAndPrint(test: LoadTest, output: Output): Promise<void> {
   process.stdout.write(`${output === "json" ? jsonText(report) : reportLines(report).join("\n")}\n`);
 }
 
-const deletionAdvice = (topic: string): string => `run \`tidemark topics delete ${topic}\``;
+const deletionAdvice = (topic: string): string => `run \`${shellCommand(["topics", "delete"], [topic])}\``;
 
 async function deleteTopic({ admin, topic }: LoadTest): Promise<boolean> {
   try {

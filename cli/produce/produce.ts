@@ -1,5 +1,6 @@
 import type { Readable } from "node:stream";
 import { TidemarkError } from "#base/errors.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import type { BrokerAccess } from "../../client/access.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
 import { warnIfCreatedByMistake } from "../client/misspellings.ts";
@@ -97,7 +98,11 @@ async function partitionCountOf(producer: TopicProducer, topic: string): Promise
 
 async function reportCreation(access: BrokerAccess, topic: string, partitionCount: number): Promise<void> {
   warn(`topic ${topic} did not exist, and was created with ${counted(partitionCount, "partition")}`);
-  await warnIfCreatedByMistake(access, { kind: "topic", name: topic, undo: "topics delete" });
+  await warnIfCreatedByMistake(access, {
+    kind: "topic",
+    name: topic,
+    undo: shellCommand(["topics", "delete"], [topic]),
+  });
 }
 
 function ackedText({ safe, taken, fault }: RecordSender): string {

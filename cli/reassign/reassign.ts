@@ -6,7 +6,7 @@ import type { ClientOptions } from "../client/broker-access.ts";
 import { ifAvailable } from "../client/misspellings.ts";
 import { byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../../client/topic-partition.ts";
 import { readText, writeNewText } from "../local/files.ts";
-import { endWithReader, FAILED, warn } from "../terminal/exit.ts";
+import { endWithReader, FAILED, warn, withCompleteAdvice } from "../terminal/exit.ts";
 import { idCell, type Output, print, table } from "../terminal/table.ts";
 import { bytesText } from "../terminal/units.ts";
 import type { Assigned, Candidate, Outcome, ReassignAdmin } from "../../client/admin/reassign-admin.ts";
@@ -164,11 +164,11 @@ export async function startMoves(file: string | undefined, options: StartOptions
     if (reduction !== null && outcomes[0]?.refusal === null) warn(`warning: ${reduction}`);
     if (throttleBytesPerSecond === undefined || outcomes.every(({ refusal }) => refusal !== null)) return;
     const rate = rateText(throttleBytesPerSecond);
-    process.stderr.write(
-      `these moves are throttled to ${rate} until they end or you run \`${UNSET_THROTTLE_COMMAND}\`\n`,
-    );
+    say(`these moves are throttled to ${rate} until they end or you run \`${UNSET_THROTTLE_COMMAND}\``);
   });
 }
+
+const say = (line: string): void => void process.stderr.write(`${withCompleteAdvice(line)}\n`);
 
 /** `--replicas 3` looks like a count, but leaves a single replica on broker 3. Null if the count does not fall. */
 async function reductionBy(admin: ReassignAdmin, target: Target): Promise<string | null> {
@@ -181,9 +181,9 @@ async function reductionBy(admin: ReassignAdmin, target: Target): Promise<string
 /** For clusters that cannot throttle single moves. It reports the key at once, because the key outlives the moves. */
 async function throttleBrokers(admin: ReassignAdmin, bytesPerSecond: number): Promise<void> {
   await admin.throttleBrokers(bytesPerSecond);
-  process.stderr.write(
+  say(
     `replication is throttled to ${rateText(bytesPerSecond)} until you run \`${UNSET_THROTTLE_COMMAND}\`; ` +
-      "this includes recovering replicas, because the cluster's version cannot throttle single moves\n",
+      "this includes recovering replicas, because the cluster's version cannot throttle single moves",
   );
 }
 

@@ -1,4 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import type { AdminClient } from "../../client/admin/admin-client.ts";
 import { deleteRecordsBefore } from "../../client/admin/record-deletion.ts";
 import type { End } from "../../client/consumer/start-position.ts";
@@ -61,7 +62,8 @@ export async function deleteRecords(topic: string, options: DeleteOptions): Prom
     else for (const [partition, reason] of failures) printLine(`${topic}-${partition}: ${reason}`);
     if (failures.size === 0) return;
     const share = `${affected.length - failures.size} of ${counted(affected.length, "partition")}`;
-    throw new TidemarkError("REFUSED", `the deletion is confirmed for ${share}; see \`tidemark topics show ${topic}\``);
+    const show = shellCommand(["topics", "show"], [topic]);
+    throw new TidemarkError("REFUSED", `the deletion is confirmed for ${share}; see \`${show}\``);
   });
 }
 

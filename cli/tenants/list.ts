@@ -42,7 +42,7 @@ async function readList(api: ClusterApi): Promise<TenantList | null> {
   const answer = await ask(objectPath({ kind: "ConfigMap", ...name }));
   if (answer.status === 404) return null;
   if (answer.status === 403) {
-    const advice = `a tenant finds its own usage with \`kubectl describe configmap ${reportNameOf(place)}\``;
+    const advice = `a tenant finds its own usage with \`kubectl describe configmap ${reportNameOf(place)} -n TENANT\``;
     throw new TidemarkError("REFUSED", `no permission to read ConfigMap ${objectKey(name)}; ${advice}`);
   }
   if (answer.status !== 200) {

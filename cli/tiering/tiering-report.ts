@@ -37,6 +37,6 @@ function waitingLines({ waitingPartitions, waitingPartitionCount }: TieringStatu
     `Waiting for the object store: ${names.join(", ")}${more(waitingPartitionCount, names)}.`,
     "Their leaders may lack records that are in the object store, and serve once they have checked it.",
     "To serve now, and give up such records permanently, run:",
-    ...[...topics].map((topic) => `  ${shellCommand(["topics", "skip-store-check", topic, "--data", data])}`),
+    ...[...topics].map((topic) => `  ${shellCommand(["topics", "skip-store-check", "--data", data], [topic])}`),
   ];
 }

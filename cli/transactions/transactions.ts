@@ -139,7 +139,7 @@ async function abortHanging(
     const hint =
       owner === undefined
         ? ""
-        : `; to abort the open transaction of ${owner}, run \`${shellCommand(["transactions", "abort", owner])}\``;
+        : `; to abort the open transaction of ${owner}, run \`${shellCommand(["transactions", "abort"], [owner])}\``;
     throw new TidemarkError("REFUSED", `no hanging transaction in ${place.topic}-${place.partition}${hint}`);
   }
   for (const one of found) await admin.abortHanging(one);

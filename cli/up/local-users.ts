@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import path from "node:path";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { TidemarkError } from "#base/errors.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import { BINDING_FILES, bindingFiles } from "#contract/client-access.ts";
 import { idOverlapsOf } from "#contract/default-ids.ts";
 import type { ManagedUser } from "#contract/managed-user.ts";
@@ -126,6 +127,7 @@ async function manage(controller: ControllerAt, user: ManagedUser): Promise<stri
   }
   const { errorCode, errorMessage } = "errorMessage" in response ? response : { errorCode: 0, errorMessage: null };
   const isOfTool = errorCode === kafkaErrors.DUPLICATE_RESOURCE;
-  const next = isOfTool ? ` Delete it (tidemark users delete ${user.name}), or choose another username.` : "";
+  const command = shellCommand(["users", "delete"], [user.name]);
+  const next = isOfTool ? ` Delete it (\`${command}\`), or choose another username.` : "";
   throw new TidemarkError("REFUSED", `user ${user.name}: ${errorMessage ?? "the controller rejected it."}${next}`);
 }

@@ -1,6 +1,7 @@
 import path from "node:path";
 import { hasFileLocks } from "#adapters/file-lock.ts";
 import { addressText, isLoopback } from "#base/address-text.ts";
+import { shellWord } from "#base/shell-command.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import { ignoredKeysOf } from "#contract/ignored-keys.ts";
 import type { MirrorSpec } from "../../operator/resources/mirror.ts";
@@ -18,8 +19,6 @@ interface Planned {
   readonly listeners: readonly Listener[];
 }
 
-const quoted = (text: string): string => (/^[\w./:,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
-
 /** The user supplies the file that the source's Secret has on Kubernetes. */
 function mirrorCommandOf(spec: MirrorSpec, { folder, isOpen }: { folder: string; isOpen: boolean }): string {
   const values = {
@@ -33,9 +32,9 @@ function mirrorCommandOf(spec: MirrorSpec, { folder, isOpen }: { folder: string;
     rate: spec.megabytesPerSecond?.toString(),
   };
   const options = Object.entries(values).flatMap(([name, value]) =>
-    value === undefined ? [] : `--${name} ${quoted(value)}`,
+    value === undefined ? [] : `--${name} ${shellWord(value)}`,
   );
-  options.push(...(spec.accept ?? []).map((id) => `--accept ${quoted(id)}`));
+  options.push(...(spec.accept ?? []).map((id) => `--accept ${shellWord(id)}`));
   if (isOpen) options.push("--allow-open");
   return ["tidemark mirror run", ...options, ...(spec.acls === true ? ["--acls"] : [])].join(" ");
 }

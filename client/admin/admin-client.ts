@@ -3,6 +3,7 @@ import { AttemptSeries } from "#base/attempt-series.ts";
 import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import type { Api } from "#protocol/api.ts";
 import type { Infer, Shape } from "#protocol/schema.ts";
 import type { BrokerAccess } from "../access.ts";
@@ -195,7 +196,10 @@ const partitionsOf = (partitions: ClusterMetadata["topics"][number]["partitions"
     .sort((a, b) => a.partition - b.partition);
 
 const hasNoLeader = ({ topic, partition }: TopicPartition): TidemarkError =>
-  new TidemarkError("PEER_UNREACHABLE", `${topic}-${partition} has no leader; see \`tidemark topics show ${topic}\``);
+  new TidemarkError(
+    "PEER_UNREACHABLE",
+    `${topic}-${partition} has no leader; see \`${shellCommand(["topics", "show"], [topic])}\``,
+  );
 
 /** Whether the error ends when leaders have moved or brokers have restarted. */
 function isTransient(error: unknown): boolean {

@@ -67,7 +67,7 @@ export async function storePassword(
 ): Promise<void> {
   const exists = (await usersOf(client)).some((one) => one.user === user);
   if (exists && isNew) {
-    const renewCommand = shellCommand(["users", "renew", user]);
+    const renewCommand = shellCommand(["users", "renew"], [user]);
     const says = `user ${user} already exists; to change its password, run \`${renewCommand}\``;
     throw new TidemarkError("BAD_INPUT", says);
   }

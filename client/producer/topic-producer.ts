@@ -1,5 +1,6 @@
 import type { Clock } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import { metadata as metadataApi } from "#protocol/apis/03-metadata.ts";
 import { initProducerId } from "#protocol/apis/22-init-producer-id.ts";
 import type { CompressionName } from "#protocol/records/record-batch.ts";
@@ -231,7 +232,7 @@ export class TopicProducer {
     const kafkaError = kafkaErrorIn(error);
     if (isUnknownTopic(error)) {
       if (isOver) {
-        const remedy = `tidemark topics create ${this.#options.topic}`;
+        const remedy = shellCommand(["topics", "create"], [this.#options.topic]);
         const says = `it does not exist and is not created automatically; run \`${remedy}\``;
         throw new TidemarkError("BAD_INPUT", says, { cause: error });
       }

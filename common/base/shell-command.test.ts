@@ -25,3 +25,21 @@ test("cluster options are added only to the commands that lack and accept them",
     `${complete}, \`tidemark topics show --data 'a b'\``,
   );
 });
+
+test("names precede the options, unless one looks like an option", () => {
+  expect(shellCommand(["topics", "show", "--json"], ["a b"])).toBe("tidemark topics show 'a b' --json");
+  expect(shellCommand(["topics", "show", "--json"], ["-a"])).toBe("tidemark topics show --json -- -a");
+});
+
+test.each([
+  ["`tidemark topics show -- --data`", "`tidemark topics show --data d -- --data`"],
+  ["`tidemark users renew 'a` --data b'`", "`tidemark users renew 'a` --data b' --data d`"],
+  ["`tidemark status`, `tidemark acls`", "`tidemark status --data d`, `tidemark acls`"],
+  ['not "see `tidemark topics list`"', 'not "see `tidemark topics list`"'],
+])("with cluster options, %s becomes %s", (text, expected) => {
+  expect(withClusterOptions(text, ["--data", "d"])).toBe(expected);
+});
+
+test("`tidemark status` gets no option that it rejects", () => {
+  expect(withClusterOptions("`tidemark status`", ["--bootstrap", "a:1"])).toBe("`tidemark status`");
+});

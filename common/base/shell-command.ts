@@ -15,16 +15,55 @@ export function shellWord(word: string): string {
   return printable(word) === word ? `'${word.replaceAll("'", "'\\''")}'` : `$'${Array.from(word, escaped).join("")}'`;
 }
 
-/** A `tidemark` command that can be pasted into a POSIX shell. */
-export const shellCommand = (words: readonly string[]): string => ["tidemark", ...words.map(shellWord)].join(" ");
+/** A name may start with a dash, and must then not be taken for an option. */
+export const shellOption = (flag: string, value: string): string[] =>
+  value.startsWith("-") ? [`${flag}=${value}`] : [flag, value];
 
 /**
- * Appends the options that select a cluster to each `tidemark` command that the text has in backticks. Brokers and
+ * A `tidemark` command that can be pasted into a POSIX shell.
+ * @param words  The command's name, and then its options.
+ * @param names  Its arguments. They follow `--` if one starts with a dash, so that it is not taken for an option.
+ */
+export function shellCommand(words: readonly string[], names: readonly string[] = []): string {
+  const firstOption = words.findIndex((word) => word.startsWith("-"));
+  const all = names.some((name) => name.startsWith("-"))
+    ? [...words, "--", ...names]
+    : words.toSpliced(firstOption < 0 ? words.length : firstOption, 0, ...names);
+  return ["tidemark", ...all.map(shellWord)].join(" ");
+}
+
+/** A value in a suggested command. It may contain backticks and options. */
+const SHELL_QUOTES = /'[^']*'|\\'/g;
+/** Messages put the user's data in double quotes. `excerpt` replaces the end of a long string with dots. */
+const QUOTED_DATA = /"(?:\\.|[^"\\])*(?:"|\.{3})/;
+/** Matches data too, so that a command inside it is skipped. Only a command has the group, with its arguments. */
+export const DATA_OR_COMMAND = new RegExp(
+  `${QUOTED_DATA.source}|(?<![^\\s(])\`tidemark ((?:${SHELL_QUOTES.source}|[^\`'\\\\])+)\``,
+  "g",
+);
+
+/** The part of a command line that can have options, with its quoted values masked. It keeps its length. */
+export const optionsPartOf = (line: string): string =>
+  line.replaceAll(SHELL_QUOTES, ({ length }) => "_".repeat(length)).split(" -- ", 1)[0]!;
+
+/** The command with the arguments `line` and with further options, in backticks. */
+export function quotedCommand(line: string, options: readonly string[]): string {
+  const end = optionsPartOf(line).length;
+  return `\`${["tidemark", line.slice(0, end), ...options.map(shellWord)].join(" ")}${line.slice(end)}\``;
+}
+
+function lacksOptions(line: string, options: readonly string[]): boolean {
+  if (line === "status") return !options.includes("--bootstrap") && !options.includes("--command-config");
+  // Any other single word only names a command.
+  if (/^(up |verify |\S+$)/.test(line)) return false;
+  return !/ --(data|cluster|bootstrap|profile|help)( |$)/.test(optionsPartOf(line));
+}
+
+/**
+ * Adds the options that select a cluster to each `tidemark` command that the text has in backticks. Brokers and
  * controllers write advice without them, because they do not know how an administrator reaches the cluster.
  */
 export const withClusterOptions = (text: string, options: readonly string[]): string =>
-  text.replaceAll(/`(tidemark (?!up\b|verify\b|status\b)[^`]+)`/g, (whole, command: string) =>
-    / --(data|cluster|bootstrap|help)( |$)/.test(command)
-      ? whole
-      : `\`${[command, ...options.map(shellWord)].join(" ")}\``,
+  text.replaceAll(DATA_OR_COMMAND, (match, line: string | undefined) =>
+    line !== undefined && lacksOptions(line, options) ? quotedCommand(line, options) : match,
   );

@@ -1,3 +1,4 @@
+import { shellCommand } from "../base/shell-command.ts";
 import type { BrokerId } from "../base/ids.ts";
 import { describeRanges, type OffsetRanges } from "../base/offset-ranges.ts";
 import { hasFailed, unreadableRanges } from "./partition-damage.ts";
@@ -36,9 +37,11 @@ export const offsetsArgument = (ranges: OffsetRanges): string => describeRanges(
 export const declareLostArguments = (brokers: readonly number[]): string[] =>
   brokers.length === 0 ? [] : ["--declare-lost", brokers.join(",")];
 
-/** The arguments of the `tidemark` command, without the options that select the cluster. */
-export const skipArguments = (skip: SkipAdvice & { topic: string; partition: number }): string[] => [
-  ...["topics", "skip-damaged", skip.topic],
-  ...["--partition", String(skip.partition), "--offsets", offsetsArgument(skip.skippable)],
-  ...declareLostArguments(skip.absentBrokers),
-];
+/** `cluster` are the options that select the cluster. */
+export function skipCommand(
+  skip: SkipAdvice & { topic: string; partition: number },
+  cluster: readonly string[],
+): string {
+  const rest = ["--offsets", offsetsArgument(skip.skippable), ...declareLostArguments(skip.absentBrokers), ...cluster];
+  return shellCommand(["topics", "skip-damaged", "--partition", String(skip.partition), ...rest], [skip.topic]);
+}

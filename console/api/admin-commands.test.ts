@@ -14,7 +14,7 @@ import {
   settingCommand,
 } from "./admin-commands.ts";
 
-const target = { commandOptions: ["--data", "my data"], bootstrap: "127.0.0.1:9092" };
+const target = { commandOptions: ["--data", "my data"], bootstrap: "127.0.0.1:9092", principal: "User:ANONYMOUS" };
 const ACL: AclRow = {
   resourceType: "GROUP",
   resourceName: "billing",
@@ -102,6 +102,15 @@ test("an ACL that `tidemark acls` cannot name is removed with Kafka's tool", () 
     "kafka-acls.sh --bootstrap-server 127.0.0.1:9092 --remove --allow-principal Role:ops --allow-host '*' " +
       "--operation describeconfigs --group billing --resource-pattern-type literal",
   );
+});
+
+test.each([
+  [["--data", "my data"], "'my data/client.properties'"],
+  [["--bootstrap", "a:1", "--command-config", "/me.properties"], "/me.properties"],
+  [["--cluster", "kafka/main"], "client.properties"],
+])("with %j, Kafka's tool authenticates with %s", (commandOptions, file) => {
+  const secured = { ...target, commandOptions, principal: "User:alice" };
+  expect(aclCommand("remove", { ...ACL, principal: "Role:ops" }, secured)).toContain(` --command-config ${file} `);
 });
 
 test("the command for a group's ACL names its principal", () => {

@@ -1,6 +1,7 @@
 /* The commands that do what the forms for topics, settings and access do. Passwords never appear in them. */
-import { shellCommand } from "#base/shell-command.ts";
-import { type AclRow, EVERY_HOST, type ResourceType } from "#contract/acls.ts";
+import { shellCommand, shellOption } from "#base/shell-command.ts";
+import { aclOptions, entityOptions } from "#contract/access-options.ts";
+import type { AclRow, ResourceType } from "#contract/acls.ts";
 import {
   aclHostProblem,
   nameProblem,
@@ -12,33 +13,24 @@ import {
   userProblem,
 } from "#contract/matchable.ts";
 import { isGroupPrincipal } from "#contract/users.ts";
-import { type QuotaChange, type QuotaEntity, quotaTypes } from "#contract/quotas.ts";
-import type { SessionInfo } from "./session.ts";
+import type { QuotaChange, QuotaEntity } from "#contract/quotas.ts";
+import { type CommandTarget as Target, kafkaCommand } from "./kafka-command.ts";
 import type { SettingsResource } from "./settings.ts";
 import type { NewTopic } from "./topics.ts";
-
-type Target = Pick<SessionInfo, "commandOptions" | "bootstrap">;
 
 interface Words {
   readonly args?: readonly string[];
   readonly options?: readonly string[];
 }
 
-/** A name may start with a dash, and must then not be taken for an option. */
-const option = (flag: string, value: string): string[] =>
-  value.startsWith("-") ? [`${flag}=${value}`] : [flag, value];
-
-function command(name: string, { args = [], options = [] }: Words, { commandOptions }: Target): string {
-  const all = [...options, ...commandOptions];
-  const rest = args.some((one) => one.startsWith("-")) ? [...all, "--", ...args] : [...args, ...all];
-  return shellCommand([...name.split(" "), ...rest]);
-}
+const command = (name: string, { args = [], options = [] }: Words, { commandOptions }: Target): string =>
+  shellCommand([...name.split(" "), ...options, ...commandOptions], args);
 
 export function createTopicCommand(topic: NewTopic, target: Target): string {
   const options = [
     ...(topic.partitions === null ? [] : ["--partitions", `${topic.partitions}`]),
     ...(topic.replicationFactor === null ? [] : ["--replication-factor", `${topic.replicationFactor}`]),
-    ...Object.entries(topic.configs).flatMap(([key, value]) => option("--config", `${key}=${value}`)),
+    ...Object.entries(topic.configs).flatMap(([key, value]) => shellOption("--config", `${key}=${value}`)),
   ];
   return command("topics create", { args: [topic.name], options }, target);
 }
@@ -54,7 +46,7 @@ export function settingCommand(
   { resource, key, value }: { resource: SettingsResource; key: string; value: string | null },
   target: Target,
 ): string {
-  const options = option(`--${resource.kind}`, resource.name || "all");
+  const options = shellOption(`--${resource.kind}`, resource.name || "all");
   return value === null
     ? command("configs unset", { args: [key], options }, target)
     : command("configs set", { args: [`${key}=${value}`], options }, target);
@@ -88,20 +80,19 @@ const KAFKA_RESOURCE_FLAGS: Readonly<Record<ResourceType, string>> = {
   USER: "--user-principal",
 };
 
-function kafkaAclCommand(action: "add" | "remove", acl: AclRow, { bootstrap }: Target): string {
+function kafkaAclCommand(action: "add" | "remove", acl: AclRow, target: Target): string {
   const [flag, permission] = [KAFKA_RESOURCE_FLAGS[acl.resourceType], spelled(acl.permission)];
   // Kafka's tool takes a principal where the ACL has a user name.
   const name = acl.resourceType === "USER" ? `User:${userNameOf(acl.resourceName)}` : acl.resourceName;
   const words = [
-    ...option("--bootstrap-server", bootstrap),
     `--${action}`,
-    ...option(`--${permission}-principal`, acl.principal),
-    ...option(`--${permission}-host`, acl.host),
-    ...option("--operation", spelled(acl.operation).replaceAll("-", "")),
-    ...(acl.resourceType === "CLUSTER" ? [flag] : option(flag, name)),
-    ...option("--resource-pattern-type", spelled(acl.patternType)),
+    ...shellOption(`--${permission}-principal`, acl.principal),
+    ...shellOption(`--${permission}-host`, acl.host),
+    ...shellOption("--operation", spelled(acl.operation).replaceAll("-", "")),
+    ...(acl.resourceType === "CLUSTER" ? [flag] : shellOption(flag, name)),
+    ...shellOption("--resource-pattern-type", spelled(acl.patternType)),
   ];
-  return shellCommand(words).replace("tidemark", "kafka-acls.sh");
+  return kafkaCommand("kafka-acls.sh", words, target);
 }
 
 /** `tidemark acls` knows users, groups and four types of resources. With `--literal`, it knows only users. */
@@ -111,30 +102,21 @@ export function aclCommand(action: "add" | "remove", acl: AclRow, target: Target
   if (!isKnown || type === "DELEGATION_TOKEN" || type === "USER") {
     return kafkaAclCommand(action, acl, target);
   }
-  const options = [
-    ...(type === "CLUSTER" ? ["--on-cluster"] : option(`--${spelled(type)}`, acl.resourceName)),
-    ...(acl.patternType === "PREFIXED" ? ["--prefix"] : []),
-    ...(acl.host === EVERY_HOST ? [] : option("--host", acl.host)),
-    ...(acl.permission === "DENY" ? ["--deny"] : []),
-    ...(isMatchable(acl) ? [] : ["--literal"]),
-  ];
+  const options = [...aclOptions(acl), ...(isMatchable(acl) ? [] : ["--literal"])];
   return command(`acls ${action}`, { args: [userNameOf(acl.principal), spelled(acl.operation)], options }, target);
 }
 
-function entityOptions(entity: QuotaEntity): string[] {
+function quotaOptions(entity: QuotaEntity): string[] {
   const { user, "client-id": clientId } = entity;
   const isLiteral =
     (typeof user === "string" && userProblem(user) !== null) ||
     (typeof clientId === "string" && nameProblem(clientId) !== null);
-  const named = quotaTypes.flatMap((type) =>
-    entity[type] === undefined ? [] : option(`--${type}`, entity[type] ?? "*"),
-  );
-  return isLiteral ? [...named, "--literal"] : named;
+  return [...entityOptions(entity), ...(isLiteral ? ["--literal"] : [])];
 }
 
 /** One command for the quotas that are set, and one for the quotas that are removed. */
 export function quotaCommands({ entity, values }: Pick<QuotaChange, "entity" | "values">, target: Target): string[] {
-  const options = entityOptions(entity);
+  const options = quotaOptions(entity);
   const set = Object.entries(values).flatMap(([key, value]) => (value === null ? [] : [`${key}=${value}`]));
   const removed = Object.keys(values).filter((key) => values[key] === null);
   return [

@@ -35,9 +35,15 @@ test("commands quote the group id, and keep it from being read as an option", ()
   expect(resetCommands({ id: "it's $HOME", commandOptions }, topics, { kind: "shift", by: "5" })).toEqual([
     String.raw`tidemark groups reset 'it'\''s $HOME' --topic=orders --to=+5 --cluster shop`,
   ]);
-  const group = { id: "--help", type: "classic", bootstrap: "kafka:9092", commandOptions } as const;
+  const group = {
+    id: "--help",
+    type: "classic",
+    bootstrap: "kafka:9092",
+    principal: "User:ANONYMOUS",
+    commandOptions,
+  } as const;
   expect(changeCommands(group, reversed([change(4), change(null)]))).toEqual([
     "tidemark groups reset --topic=orders --partition=0 --to=5 --cluster shop -- --help",
-    "kafka-consumer-groups.sh --bootstrap-server=kafka:9092 --delete-offsets --group=--help --topic=orders:0",
+    "kafka-consumer-groups.sh --bootstrap-server kafka:9092 --delete-offsets --group=--help --topic=orders:0",
   ]);
 });

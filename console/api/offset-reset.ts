@@ -10,6 +10,7 @@ import {
   RESET_PARTITIONS_MAX,
   type TopicSelection,
 } from "./groups.ts";
+import { type CommandTarget, kafkaCommand } from "./kafka-command.ts";
 import { aboutRecords } from "./lag-explanation.ts";
 
 /** Reads "0-3, 7". Null for an empty text, which selects all partitions; undefined if it is not such a list. */
@@ -45,8 +46,7 @@ export function commandOn(
   [noun, verb, ...options]: readonly [string, string, ...string[]],
   { id, commandOptions }: { readonly id: string; readonly commandOptions: readonly string[] },
 ): string {
-  const rest = [...options, ...commandOptions];
-  return shellCommand(id.startsWith("-") ? [noun, verb, ...rest, "--", id] : [noun, verb, id, ...rest]);
+  return shellCommand([noun, verb, ...options, ...commandOptions], [id]);
 }
 
 function targetText(target: OffsetTarget): string {
@@ -56,7 +56,7 @@ function targetText(target: OffsetTarget): string {
 }
 
 type Group = Parameters<typeof commandOn>[1];
-type ChangedGroup = Group & { readonly type: GroupType; readonly bootstrap: string };
+type ChangedGroup = Group & CommandTarget & { readonly type: GroupType };
 
 const resetCommand = (group: Group, one: { topic: string; partition: number | null; to: string }): string => {
   const partition = one.partition === null ? [] : [`--partition=${one.partition}`];
@@ -70,10 +70,10 @@ export const resetCommands = (group: Group, topics: readonly TopicSelection[], t
   );
 
 /** `tidemark` has no command that deletes offsets. A share group loses those of a whole topic. */
-function deleteCommand({ id, type, bootstrap }: ChangedGroup, { topic, partition }: Place): string {
+function deleteCommand({ id, type, ...target }: ChangedGroup, { topic, partition }: Place): string {
   const [tool, place] = type === "share" ? ["share", topic] : ["consumer", `${topic}:${partition}`];
-  const options = [`--bootstrap-server=${bootstrap}`, "--delete-offsets", `--group=${id}`, `--topic=${place}`];
-  return shellCommand(options).replace("tidemark", `kafka-${tool}-groups.sh`);
+  const options = ["--delete-offsets", `--group=${id}`, `--topic=${place}`];
+  return kafkaCommand(`kafka-${tool}-groups.sh`, options, target);
 }
 
 export function changeCommands(group: ChangedGroup, changes: readonly OffsetChange[]): string[] {

@@ -87,7 +87,9 @@ function recordFindings(survey: Survey, selection: Selection): Finding[] {
     idleTransactions
       .filter((one) => one.isHanging === isHanging)
       .map(({ topic, partition, startOffset }) => `${topic}-${partition} at offset ${startOffset}`);
-  const abort = "a promotion waits for it: confirm with `kafka-transactions.sh find-hanging`, and abort it";
+  const abort =
+    "a promotion waits for it: confirm with " +
+    "`kafka-transactions.sh --bootstrap-server SOURCE find-hanging --topic TOPIC`, and abort it";
   return [
     ...blocker("NoMatch", "no topic that the user may describe matches these patterns", unmatched),
     ...blocker(
@@ -225,7 +227,8 @@ function connectFindings({ connectGroups, omittedConnectTopics }: Survey): Findi
 function registryFindings({ compatibilityLevel: level }: Survey): Finding[] {
   if (level === null || level === "BACKWARD") return [];
   const problem = `the global compatibility level ${level} is not copied, and Tidemark's default is BACKWARD`;
-  return difference("GlobalCompatibility", `${problem}; set it with \`tidemark schemas compatibility --set\``);
+  const remedy = `set it with \`tidemark schemas compatibility --set ${level}\``;
+  return difference("GlobalCompatibility", `${problem}; ${remedy}`);
 }
 
 export const quotaEntityText = (entity: Readonly<Record<string, string | null>>): string =>

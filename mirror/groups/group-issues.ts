@@ -4,8 +4,10 @@ import { byTopic } from "../../client/topic-partition.ts";
 import type { OffsetPair } from "./group-comparison.ts";
 
 /** No remedy deletes a group: either cluster may have the only copy of its offsets of other topics. */
-const SET_OR_ACCEPT = "set the target's offsets with `tidemark groups reset`, or keep them with --accept";
-const SET_AND_ACCEPT = "if needed, set the target's offsets with `tidemark groups reset`; then use --accept";
+const SET_OR_ACCEPT =
+  "set the target's offsets with `tidemark groups reset GROUP --topic TOPIC --to OFFSET`, or keep them with --accept";
+const SET_AND_ACCEPT =
+  "if needed, set the target's offsets with `tidemark groups reset GROUP --topic TOPIC --to OFFSET`; then use --accept";
 
 /** The text of each difference, given the partition and its offsets. */
 const DIFFERENCES = {
@@ -20,7 +22,7 @@ const DIFFERENCES = {
     "group and its offsets to another group id",
   SourceOffsetsDeleted: (where: string) =>
     `the target keeps offsets that the source no longer has (${where}), so the group would skip the records before ` +
-    "them; if it should start again, use `tidemark groups reset` in the target",
+    "them; if it should start again, use `tidemark groups reset GROUP --topic TOPIC --to OFFSET` in the target",
   OffsetBeyondEnd: (where: string) => `an offset is beyond the source's log end, so the end is copied (${where})`,
   ShareRecordsRedelivered: (where: string) =>
     `the target delivers again what was acknowledged above the source's stored start offset (${where}); to avoid ` +
@@ -51,7 +53,7 @@ export const activeIssue = (id: string, topic: string): MirrorIssue => ({
   reason: "GroupActiveInSource",
   message:
     `the group has members in the source, which get no records of ${topic} that are written to the target; ` +
-    "stop them, run `tidemark mirror wait-group`, and start them with the target's address",
+    "stop them, run `tidemark mirror wait-group GROUP --from SOURCE`, and start them with the target's address",
 });
 
 export const movedIssue = (id: string): MirrorIssue => ({

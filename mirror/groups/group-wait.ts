@@ -83,7 +83,8 @@ export async function unselectedTopicWarnings(
     if (offsets.length === 0) return [];
     return (
       `group ${id} also has offsets of unselected topics (${[...byTopic(offsets).keys()].sort().join(", ")}), which ` +
-      "are not copied once it has moved; mirror these topics first, or set the offsets with `tidemark groups reset`"
+      "are not copied once it has moved; mirror these topics first, or set the offsets with " +
+      "`tidemark groups reset GROUP --topic TOPIC --to OFFSET`"
     );
   });
 }

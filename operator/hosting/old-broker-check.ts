@@ -12,9 +12,9 @@ interface Host {
 
 const refusalOf = (brokers: readonly BrokerId[]): string =>
   `The operator does not take over this Cluster, because brokers older than ${OLDEST_RELEASE} are running or would ` +
-  `start (ids: ${brokers.join(", ")}). Run \`helm rollback\` now: until then brokers keep serving, but failover is ` +
-  `off and a restarted broker does not serve. Then upgrade the operator and all brokers to ${OLDEST_RELEASE} first, ` +
-  "and remove an old spec.image or brokerImage. See docs/how-to/upgrading.md.";
+  `start (ids: ${brokers.join(", ")}). Run \`helm rollback RELEASE --namespace NAMESPACE\` now: until then brokers ` +
+  "keep serving, but failover is off and a restarted broker does not serve. Then upgrade the operator and all " +
+  `brokers to ${OLDEST_RELEASE} first, and remove an old spec.image or brokerImage. See docs/how-to/upgrading.md.`;
 
 /** Delays a takeover while old brokers run: the controller would reject them, and they would all exit. */
 export class OldBrokerCheck {

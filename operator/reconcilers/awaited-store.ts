@@ -1,3 +1,4 @@
+import { shellCommand } from "#base/shell-command.ts";
 import { listNames, type PartitionHealth } from "../ports/cluster-overview.ts";
 import type { ObjectName } from "../ports/kubernetes.ts";
 import { type ConditionState, condition } from "./conditions.ts";
@@ -14,8 +15,8 @@ export function awaitedStoreOf(
   const { namespace, name } = options.cluster;
   const { topic } = options;
   const partitions = `${topic === undefined ? "" : "partition "}${listNames(awaitingStore)}`;
-  const first = topic ?? awaitingStore.names[0]?.replace(/-\d+$/, "");
-  const command = `tidemark topics skip-store-check ${first} --cluster ${namespace}/${name}`;
+  const first = topic ?? awaitingStore.names[0]!.replace(/-\d+$/, "");
+  const command = shellCommand(["topics", "skip-store-check", "--cluster", `${namespace}/${name}`], [first]);
   // The command comes before the partitions, because a long message is truncated.
   const message =
     "A leader that may lack records must compare its log with the object store before it serves; see the Cluster's " +

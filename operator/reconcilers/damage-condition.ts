@@ -1,5 +1,5 @@
 import { describeRanges } from "#base/offset-ranges.ts";
-import { describeSkip, SKIP_BLOCKED, skipArguments } from "#contract/skip-advice.ts";
+import { describeSkip, SKIP_BLOCKED, skipCommand } from "#contract/skip-advice.ts";
 import { listNames, type PartitionHealth } from "../ports/cluster-overview.ts";
 import type { Tally } from "../ports/tally.ts";
 import type { ObjectName } from "../ports/kubernetes.ts";
@@ -15,12 +15,12 @@ export function intactOf(health: PartitionHealth, options: { cluster: ObjectName
   const brokers = `broker ${health.damagedOn.join(", ")}`;
   if (firstLoss !== null) {
     const { namespace, name } = options.cluster;
-    const command = ["tidemark", ...skipArguments(firstLoss), "--cluster", `${namespace}/${name}`];
+    const command = skipCommand(firstLoss, ["--cluster", `${namespace}/${name}`]);
     // The command comes before the other partitions, because a long message is truncated.
     const offsets = describeRanges(firstLoss.ranges.slice(0, 3)) + (firstLoss.ranges.length > 3 ? ", …" : "");
     const message =
       `No replica can read offsets ${offsets} of ${firstLoss.topic}-${firstLoss.partition}. ` +
-      (firstLoss.skippable.length > 0 ? `${describeSkip(firstLoss)} \`${command.join(" ")}\`.` : SKIP_BLOCKED) +
+      (firstLoss.skippable.length > 0 ? `${describeSkip(firstLoss)} \`${command}\`.` : SKIP_BLOCKED) +
       (noIntactCopy.count > 1 ? ` Affected: ${named(noIntactCopy)}.` : "");
     return condition("False", "NoIntactCopy", message);
   }

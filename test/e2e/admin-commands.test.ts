@@ -62,7 +62,8 @@ describe("the commands that administer", () => {
       "groups reset billing --topic typed --to 2999-01-01": /^[^\n]+ in the future[^\n]+\n$/,
       "configs unset --group --json share.auto.offset.reset": /--json is used as the value of --group.*was not set/s,
       "configs set --topic typed retention.ms=7": /almost every record/,
-      "configs set --group biling share.auto.offset.reset=earliest": /if you meant billing/,
+      "configs set --group biling share.auto.offset.reset=earliest":
+        /if you meant billing, undo this with `tidemark configs unset share.auto.offset.reset --group biling --data /,
       "reassign start --topic typed --partition 0 --replicas 2": /falls from 3 to 1/,
     };
     for (const [line, warning] of Object.entries(cases)) {

@@ -236,7 +236,9 @@ describe("records through files and pipes", () => {
       return err;
     };
     expect(await refused("--group", "g", "--partition", "1")).toContain("--partition cannot be used with --group");
-    expect(await refused("--group", "g", "--offset", "5")).toContain("use `tidemark groups reset --data ");
+    expect(await refused("--group", "g", "--offset", "5")).toContain(
+      "use `tidemark groups reset GROUP --topic TOPIC --to OFFSET --data ",
+    );
     expect(await refused("--group", "")).toContain("--group must be a name without spaces");
     expect(await refused("--offset", "now")).toContain("--offset now: must be beginning, end, an offset");
     expect(await refused("--from-time", "now")).toContain("--from-time now: must be a time");

@@ -208,7 +208,7 @@ export class RestoreCoordinator {
   }
 
   #warnOfPin(name: string, why: string): void {
-    this.#host.logger.warn("cannot delete the pin of a restore; run `tidemark backup unpin`", { name, why });
+    this.#host.logger.warn("cannot delete the pin of a restore; run `tidemark backup unpin NAME`", { name, why });
   }
 
   #onError(error: unknown): void {

@@ -1,6 +1,7 @@
 import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { NO_OFFSET, type Offset } from "#base/ids.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import type { TopicMirror } from "#contract/mirror.ts";
 import { baseSequenceOf, producerIdOf } from "#protocol/records/record-batch.ts";
 import type { ProducerStates } from "../../storage/producers/producer-state.ts";
@@ -21,7 +22,7 @@ export function writeRejection(topic: string, { state, failure, sourceClusterId 
   if (state === "closing" || (state === "draining" && failure === undefined)) {
     return retriable(`topic ${topic} is a mirror that is being promoted; retry the request`);
   }
-  const command = `tidemark mirror promote ${topic}${failure === undefined ? "" : " --force"}`;
+  const command = shellCommand(["mirror", "promote", ...(failure === undefined ? [] : ["--force"])], [topic]);
   const advice = `write to that cluster, or run \`${command}\``;
   const errorMessage = `topic ${topic} is a read-only mirror of cluster ${sourceClusterId}; ${advice}`;
   return { kind: "refused", errorCode: kafkaErrors.POLICY_VIOLATION, errorMessage };

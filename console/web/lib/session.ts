@@ -18,8 +18,8 @@ export function currentSession(): SessionInfo {
 }
 
 /** The `tidemark` command with these arguments, for this cluster. */
-export const commandFor = (words: readonly string[]): string =>
-  shellCommand([...words, ...currentSession().commandOptions]);
+export const commandFor = (words: readonly string[], names: readonly string[] = []): string =>
+  shellCommand([...words, ...currentSession().commandOptions], names);
 
 /**
  * Why the user cannot make a change; null if nothing is known to prevent it. Pass the result to a Button's `blocked`.

@@ -3,8 +3,10 @@ import "./states.css";
 import { CircleAlert, Info, Lock, type LucideIcon, TriangleAlert } from "lucide-preact";
 import type { ComponentChildren, VNode } from "preact";
 import { printable } from "#base/printable.ts";
+import { withClusterOptions } from "#base/shell-command.ts";
 import { capitalized } from "../../api/format.ts";
 import type { Problem } from "../../api/problem.ts";
+import { session } from "../lib/session.ts";
 import { type Loadable, useCall } from "../lib/use-call.ts";
 import { Button } from "./button.tsx";
 import { CodeBlock } from "./code.tsx";
@@ -34,10 +36,11 @@ export function ProblemNotice({ problem, onRetry }: { problem: Problem; onRetry?
   const isDenied = problem.kind === "denied" || problem.kind === "read-only";
   const advice = useCall("access.explainDenial", problem.acl ?? null).data;
   const retry = onRetry !== undefined && <Button onClick={onRetry}>Retry</Button>;
+  const message = withClusterOptions(problem.message, session.peek()?.commandOptions ?? []);
   return (
     <div role="alert">
       <Notice tone={isDenied ? "info" : "bad"} icon={isDenied ? Lock : CircleAlert} action={retry}>
-        <p>{printable(capitalized(problem.message))}</p>
+        <p>{printable(capitalized(message))}</p>
         {problem.command !== undefined && <CodeBlock text={problem.command} what="command" />}
         <DenialAdvice advice={advice} />
       </Notice>

@@ -1,6 +1,7 @@
 import type { V1APIResourceList } from "@kubernetes/client-node";
 import { PatchStrategy } from "@kubernetes/client-node/dist/patch.js";
 import { printable } from "#base/printable.ts";
+import { withClusterOptions } from "#base/shell-command.ts";
 import {
   type Cache,
   type Failed,
@@ -212,6 +213,7 @@ export class KubernetesObjects implements Kubernetes {
     const { clock, random, logger } = this.#ports;
     const { name, namespace = "default", uid } = object.metadata;
     const at = new Date(clock.now()).toISOString().replace(/\.\d+Z$/, "Z");
+    const cluster = object.kind === "Cluster" ? ["--cluster", `${namespace}/${name}`] : [];
     const body: KubernetesObject = {
       apiVersion: "v1",
       kind: "Event",
@@ -219,7 +221,7 @@ export class KubernetesObjects implements Kubernetes {
       involvedObject: { apiVersion: object.apiVersion, kind: object.kind, name, namespace, uid },
       type,
       reason,
-      message: printable(message).slice(0, 1024),
+      message: printable(withClusterOptions(message, cluster)).slice(0, 1024),
       source: { component: MANAGER },
       reportingComponent: MANAGER,
       firstTimestamp: at,

@@ -1,6 +1,7 @@
 import type { DeclarationProblem, DeclarationResult } from "#contract/schema-declaration.ts";
 import { subjectOf } from "../../resources/schema-resource.ts";
 import type { ClusterResource, SchemaResource } from "../../specs/custom-resources.ts";
+import { clusterNameOf } from "../cluster-reference.ts";
 import { type ConditionState, condition, conditionsOf } from "../conditions.ts";
 import { isSettling } from "../settling.ts";
 import type { Status } from "../status-writer.ts";
@@ -58,6 +59,9 @@ export function schemaStatus(
     ...(level !== undefined && { compatibility: level }),
     versions,
     ...(latest && { latestVersion: latest.version, latestId: latest.id }),
-    conditions: conditionsOf({ Ready: ready, ...summary }, { previous, generation, now }),
+    conditions: conditionsOf(
+      { Ready: ready, ...summary },
+      { previous, generation, now, cluster: clusterNameOf(schema) },
+    ),
   };
 }

@@ -1,3 +1,4 @@
+import { shellCommand } from "#base/shell-command.ts";
 import { LISTED_DELETIONS_MAX, type PendingDeletion } from "#contract/resource-owner.ts";
 import type { TopicOwner } from "#contract/rows.ts";
 import type { PendingDeletionsOverview } from "../../ports/cluster-overview.ts";
@@ -12,15 +13,9 @@ import type { ClusterResource, TopicResource } from "../../specs/custom-resource
 export const deletionDelayMsOf = ({ spec }: ClusterResource): number =>
   millisecondsOf(spec.topicDeletionDelay ?? DEFAULT_TOPIC_DELETION_DELAY);
 
-/** The arguments of `tidemark topics delete`. A topic name may start with a dash. */
-function deleteArguments(cluster: ClusterResource, name: string): string {
-  const option = `--cluster ${keyOfObject(cluster)}`;
-  return name.startsWith("-") ? `${option} -- ${name}` : `${name} ${option}`;
-}
-
 const remedies = (cluster: ClusterResource, name: string): string =>
   `To keep topic ${name}, apply its Topic again, or another Topic with this spec.topicName. ` +
-  `To delete it at once, run \`tidemark topics delete ${deleteArguments(cluster, name)}\`.`;
+  `To delete it at once, run \`${shellCommand(["topics", "delete", "--cluster", keyOfObject(cluster)], [name])}\`.`;
 
 /** It needs permissions only in the Topic's namespace. */
 export const TENANT_REMEDY =

@@ -4,6 +4,7 @@ import type { UserConditionType } from "../../resources/conditions.ts";
 import { aclText } from "../../resources/user-acls.ts";
 import { hasCertificate, hasPassword, hasSecret, isGroup, secretNameOf, usernameOf } from "../../resources/user.ts";
 import { securedCluster } from "../../specs/secured-cluster.ts";
+import { clusterNameOf } from "../cluster-reference.ts";
 import { conditionsOf, type ConditionState, type ConditionStates, condition } from "../conditions.ts";
 import { isSettling } from "../settling.ts";
 import type { Status } from "../status-writer.ts";
@@ -102,6 +103,11 @@ export function userStatus(observed: UserObserved, plan: UserPlan, outcome: User
     ...(binding === undefined ? {} : { binding }),
     ...(others.length === 0 ? {} : { otherAcls: others }),
     ...(plan.blocker?.takesOverFrom !== undefined && { takesOverFrom: plan.blocker.takesOverFrom }),
-    conditions: conditionsOf(states, { previous: user.status?.conditions ?? [], generation, now: outcome.now }),
+    conditions: conditionsOf(states, {
+      previous: user.status?.conditions ?? [],
+      generation,
+      now: outcome.now,
+      cluster: clusterNameOf(user),
+    }),
   };
 }

@@ -1,3 +1,4 @@
+import { shellCommand } from "#base/shell-command.ts";
 import type { CurrentUser } from "#contract/managed-user.ts";
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import { hasRestoredPassword, principalOf, type UserRow } from "#contract/users.ts";
@@ -29,7 +30,7 @@ export function ownershipBlocker(claim: Claim): OwnershipBlocker | null {
   if (current.row === undefined) return isTenant ? principalInUse(claim) : null;
   const { owner } = current.row;
   if (owner === undefined) {
-    const next = `Delete it (tidemark users delete ${name}), or choose another username.`;
+    const next = `Delete it (\`${shellCommand(["users", "delete"], [name])}\`), or choose another username.`;
     return { reason: "MadeByTool", message: `User ${name} was created with a tool, not by a User resource. ${next}` };
   }
   // An owner that still exists has caused a ResourceConflict, so this User is its renamed or re-created successor.

@@ -157,7 +157,7 @@ export function GroupsPage(): VNode {
       {state?.groups.length === 0 && (
         <Empty icon={Users} title="No groups yet">
           <p>A group appears when a consumer joins it, if your ACLs allow you to describe it.</p>
-          <CodeBlock text={commandFor(["consume", `--topic=${topic}`, "--group", "my-group"])} what="command" />
+          <CodeBlock text={commandFor(["consume", "--group", "my-group"], [topic])} what="command" />
         </Empty>
       )}
     </Page>

@@ -10,7 +10,7 @@ const TIME_MS_MAX = Date.UTC(9999, 11, 31);
 const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
 
 const produceJson = (topic: string, options: readonly string[]): string =>
-  shellCommand(["produce", topic, "--format", "json", ...options]);
+  shellCommand(["produce", "--format", "json", ...options], [topic]);
 
 export function produceCommand(record: InputOf<"records.produce">, options: readonly string[]): string {
   const fields: Record<string, unknown> = {};
@@ -47,7 +47,7 @@ export function resendCommand({ from, to }: InputOf<"records.resend">, options: 
   const keepsPartition = to.partition === null && (to.topic === from.topic || to.partitioner === "same");
   const partition = to.partition === null ? partitioner : ["--partition", String(to.partition)];
   return [
-    shellCommand(["consume", from.topic, ...place, "--uncommitted", "--format", "json", ...options]),
+    shellCommand(["consume", ...place, "--uncommitted", "--format", "json", ...options], [from.topic]),
     keepsPartition ? "jq -c 'del(.timestampMs)'" : "jq -c 'del(.partition, .timestampMs)'",
     produceJson(to.topic, [...partition, ...options]),
   ].join(" | ");

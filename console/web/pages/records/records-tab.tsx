@@ -61,7 +61,7 @@ function NoRecords({ feed, isLive }: { feed: RecordFeed; isLive: boolean }): VNo
   return (
     <Empty icon={Inbox} title={isLive ? "Waiting for records" : "No records yet"}>
       <p>Produce one here, or from a terminal:</p>
-      <CodeBlock text={`echo hello | ${commandFor(["produce", query.topic])}`} what="command" />
+      <CodeBlock text={`echo hello | ${commandFor(["produce"], [query.topic])}`} what="command" />
     </Empty>
   );
 }

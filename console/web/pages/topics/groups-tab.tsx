@@ -82,7 +82,7 @@ export function GroupsTab({ topic: { name }, groups }: { topic: TopicState; grou
     return (
       <Empty icon={Users} title="No group has offsets for this topic">
         <p>A group that you may describe appears here after its first commit.</p>
-        <CodeBlock text={commandFor(["consume", `--topic=${name}`, "--group", "my-group"])} what="command" />
+        <CodeBlock text={commandFor(["consume", "--group", "my-group"], [name])} what="command" />
       </Empty>
     );
   }

@@ -1,11 +1,11 @@
 import type { VNode } from "preact";
 import { printable } from "#base/printable.ts";
-import { shellCommand } from "#base/shell-command.ts";
+import { withClusterOptions } from "#base/shell-command.ts";
 import { type MirrorProgress, unknownLagCause } from "#contract/mirror-progress.ts";
 import { affectedTopic, issueId, issueKey, REPORT_CAVEATS } from "#contract/mirror-report.ts";
 import { counted } from "../../../api/format.ts";
 import { cluster } from "../../lib/cluster.ts";
-import { currentSession } from "../../lib/session.ts";
+import { commandFor, currentSession } from "../../lib/session.ts";
 import { CodeBlock } from "../../ui/code.tsx";
 import { Notice } from "../../ui/states.tsx";
 import { Badge, Count, Duration, Name } from "../../ui/values.tsx";
@@ -33,7 +33,7 @@ export function MirrorNotice({ topic, mirror }: { topic: string; mirror: MirrorP
   const cause = unknownLagCause(mirror);
   if (cause !== null) return <Notice tone="warning">The mirror's lag is unknown: {cause}.</Notice>;
   if (mirror.failure === null) return null;
-  const command = shellCommand(["mirror", "promote", topic, "--force", ...currentSession().commandOptions]);
+  const command = commandFor(["mirror", "promote", "--force"], [topic]);
   return (
     <Notice tone="bad">
       <p>Mirroring has failed: {mirror.failure.message}</p>
@@ -70,13 +70,12 @@ export function MirrorIssues({ topic }: { topic?: string }): VNode | null {
       )}
       {listed.map((issue) => (
         <p key={issueKey(issue)}>
-          <strong>{printable(issueId(issue))}</strong> ({printable(issue.reason)}): {printable(issue.message)}
+          <strong>{printable(issueId(issue))}</strong> ({printable(issue.reason)}):{" "}
+          {printable(withClusterOptions(issue.message, currentSession().commandOptions))}
         </p>
       ))}
       {caveat !== null && <p>The mirror may have unreported issues: {caveat}.</p>}
-      {count > listed.length && (
-        <CodeBlock text={shellCommand(["mirror", "status", ...currentSession().commandOptions])} what="command" />
-      )}
+      {count > listed.length && <CodeBlock text={commandFor(["mirror", "status"])} what="command" />}
     </Notice>
   );
 }

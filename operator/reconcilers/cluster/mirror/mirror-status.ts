@@ -1,4 +1,5 @@
 import { printable } from "#base/printable.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import type { MirrorLagSummary } from "#contract/mirror-lag.ts";
 import { isSevere, issueId, issueText, REPORT_CAVEATS, TARGET_OPEN } from "#contract/mirror-report.ts";
 import { listNames, type MirrorOverview } from "../../../ports/cluster-overview.ts";
@@ -104,7 +105,7 @@ function processProblemOf({ processes, topics, lag }: MirrorFacts): ConditionSta
 
 function failuresOf({ failed, firstFailure, isRecoverable }: MirrorOverview): string {
   const first = `${failed.names[0]}: ${firstFailure?.message.replace(/\.$/, "")}.`;
-  const command = `tidemark mirror promote --force ${failed.names[0]}`;
+  const command = shellCommand(["mirror", "promote", "--force"], [failed.names[0]!]);
   const next = isRecoverable
     ? `If copying does not resume, run \`${command}\`.`
     : `Promote a failed topic with \`${command}\`, or save its records and group offsets, and delete it to recopy it.`;

@@ -45,7 +45,7 @@ export class GroupAclsNotice {
       const list = listText(active.map((acl) => `${acl.principal}: ${aclText(acl)}`));
       const message =
         `With groupsClaim, group ACLs that no User manages take effect (${active.length}): ${list}. ` +
-        "Review them with tidemark acls list.";
+        "Review them with `tidemark acls list`.";
       this.#kubernetes.event(cluster, { type: "Warning", reason: "GroupAclsActive", message });
     }
     const problems = new Set(acls.flatMap(({ principal }) => unmatchedGroup(principal, issuers) ?? []));

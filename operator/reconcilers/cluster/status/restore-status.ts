@@ -50,7 +50,7 @@ function dependenceOf({ source, dependsOnSource }: RestoreStatus, { spec }: Clus
       ? "The cluster depends on the source, where its restore point is pinned."
       : "The cluster depends on the source, and could not pin its restore point there: the source may delete it " +
         `after ${timestamp(source.unpinnedUntilMs)}. If the source runs, pin it there: ` +
-        `\`tidemark backup pin NAME --point ${source.point.pointId}\`.`;
+        `\`tidemark backup pin NAME --point ${source.point.pointId} --cluster SOURCE\`.`;
   return spec.restore === undefined && source.isInOwnStore !== true
     ? `${until} The removal of spec.restore is applied afterwards.`
     : until;
