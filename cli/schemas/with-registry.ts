@@ -17,7 +17,8 @@ export interface SchemasOptions extends ClientOptions, RegistryChoice {
 function profileRemedy(name: string): string {
   const options = optionWordsOf({ ...new ProfileFiles(process.env).read(name), schemaRegistry: "URL" });
   const command = shellCommand(["profiles", "set", ...options], [name]);
-  return `add it to the profile with \`${command}\`; for its credentials and CA, see \`tidemark profiles set --help\``;
+  const secured = "a secure cluster needs an https:// URL, credentials and a CA: see `tidemark profiles set --help`";
+  return `add it to the profile with \`${command}\`; ${secured}`;
 }
 
 /** The registry of the selected cluster. `urlFlag` names a registry instead, but cannot be used with a profile. */

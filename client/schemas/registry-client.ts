@@ -125,7 +125,7 @@ class Download {
     const { status } = response;
     if (status === 404 && fallback !== undefined) return await this.#get(fallback, what);
     if (status !== 200) {
-      const problem = status === 404 ? `the registry does not have ${what}` : statusProblem(status);
+      const problem = status === 404 ? `the registry does not have ${what}` : statusProblem(response);
       throw new TidemarkError("REFUSED", `${problem} (HTTP ${status})`);
     }
     const body = parseJson(response.text);

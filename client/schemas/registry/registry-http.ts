@@ -6,6 +6,8 @@ import type { TokenLogin } from "../../security.ts";
 import type { RegistrySettings } from "../registry-settings.ts";
 
 const MEDIA_TYPE = "application/vnd.schemaregistry.v1+json";
+/** How a TLS port of Tidemark, nginx or a Go server responds to a plaintext request. */
+const HTTPS_ONLY = /accepts https only|to (an )?HTTPS (port|server)/;
 
 export interface RegistryEndpoint extends RegistrySettings {
   /** Further TLS options, such as a client certificate. */
@@ -99,7 +101,8 @@ function throwAsUnreachable(cause: Error): never {
 }
 
 /** Describes an HTTP status. The body is not quoted: a proxy's error page may repeat the request's headers. */
-export function statusProblem(status: number): string {
+export function statusProblem({ status, text }: { readonly status: number; readonly text: string }): string {
+  if (status === 400 && HTTPS_ONLY.test(text)) return "the registry requires TLS; change its URL to https://";
   if (status === 401) return "the registry requires valid credentials";
   if (status === 403) return "the registry denied access";
   if (status >= 300 && status < 400) return "the registry responded with a redirect, which is not followed";

@@ -40,6 +40,12 @@ test("an error quotes only a registry's own message, and never the credentials",
   await expect(proxy.subjects()).rejects.toThrow(/^R: the registry responded with a redirect.* \(HTTP 302\)$/);
 });
 
+test("an http URL of a TLS port gets the advice to use https", async () => {
+  const secure = await registryOf((_request, response) => response.writeHead(400).end("this port accepts https only"));
+  await expect(secure.subjects()).rejects.toThrow("R: the registry requires TLS; change its URL to https://");
+  await expect((await registryOf(responds(400, "other"))).subjects()).rejects.toThrow("responded with an error");
+});
+
 test("a wrong URL is not taken for a new subject, with which every schema is compatible", async () => {
   const schema = { schema: '"int"', schemaType: "AVRO", references: [] };
   const wrong = await registryOf(responds(404, { error_code: 404, message: "no such route" }));

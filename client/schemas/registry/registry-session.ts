@@ -60,7 +60,7 @@ export class RegistrySession {
   async request<Body>(request: Request, isExpected: Check): Promise<Body> {
     const { status, text } = await this.#sendWithRetries(request);
     const body = parseJson(text);
-    if (status < 200 || status >= 300) throw this.#rejection(status, body);
+    if (status < 200 || status >= 300) throw this.#rejection({ status, text }, body);
     if (isExpected(body)) return body as Body;
     const says = `the response to ${request.method} ${request.path} is not a schema registry's; check the URL`;
     throw new TidemarkError("PEER_MALFORMED", `${this.name}: ${says}`);
@@ -104,12 +104,12 @@ export class RegistrySession {
     }
   }
 
-  #rejection(status: number, body: unknown): RegistryRejection {
+  #rejection({ status, text }: { status: number; text: string }, body: unknown): RegistryRejection {
     const { error_code: code, message } = isObject(body) ? body : {};
     const errorCode = typeof code === "number" ? code : null;
     // A response to rejected credentials is the most likely one to repeat them.
     const isQuoted = errorCode !== null && typeof message === "string" && message !== "" && status !== 401;
-    const reason = isQuoted ? this.quoted(message) : `${statusProblem(status)} (HTTP ${status})`;
+    const reason = isQuoted ? this.quoted(message) : `${statusProblem({ status, text })} (HTTP ${status})`;
     return new RegistryRejection(this.name, { status, errorCode, reason });
   }
 
