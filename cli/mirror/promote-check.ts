@@ -17,7 +17,7 @@ const noProcess = (): TidemarkError =>
   new TidemarkError(
     "REFUSED",
     "nothing was promoted: no mirror process has reported for the check; " +
-      "start `tidemark mirror run` or read its log, or use --force if the source is gone",
+      "start one (see `tidemark mirror run --help`) or read its log, or use --force if the source is gone",
   );
 
 /** Has the mirror processes compare the clusters now. Returns the issues that prevent the promotion. */

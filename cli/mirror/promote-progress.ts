@@ -34,7 +34,7 @@ export function waitOf(topic: MirroredTopic, { isSourceGrowing }: { isSourceGrow
   if (oldestHeartbeatMs(topic) > HEARTBEAT_AGE_MAX_MS) {
     const text =
       `no mirror process has reported for ${spanText(oldestHeartbeatMs(topic) / 1000)}; ` +
-      "check that `tidemark mirror run` runs and reaches the source, or use --force if the source is gone";
+      "check that the mirror runs and reaches the source, or use --force if the source is gone";
     return wait("process", text);
   }
   if (isSourceGrowing) return wait("producers", "producers still write to the source; stop them");

@@ -133,7 +133,7 @@ function unknownLagLines(topics: readonly TopicReport[]): string[] {
     const remedy =
       unreportedPartitions > 0
         ? "see `tidemark topics list`"
-        : "check that `tidemark mirror run` is running for every shard, and that it reaches the source";
+        : "check that a mirror process is running for every shard, and that it reaches the source";
     const cause = unknownLagCause({ ...longest, unreportedPartitions });
     return `the lag of ${namesText(alike.map(({ topic }) => topic))} is unknown: ${cause}; ${remedy}`;
   });

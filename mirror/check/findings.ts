@@ -1,3 +1,4 @@
+import { shellCommand } from "#base/shell-command.ts";
 import { topicConfigKeys } from "#contract/config-keys.ts";
 import { isTrue } from "#contract/config-text.ts";
 import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
@@ -198,7 +199,7 @@ function clientFindings(survey: Survey, { copiesAcls }: Selection): Finding[] {
       acls !== "disabled" || survey.usesIam,
       TARGET_OPEN,
       "the source may restrict access, so the mirror needs a target that enforces ACLs; secure the target, or " +
-        "accept that every client reads the copy with `tidemark mirror run --allow-open`",
+        "accept that every client reads the copy, and run the mirror with --allow-open",
     ),
     ...when(hasAcls && !copiesAcls, "Acls", "ACLs are not copied; add --acls, or declare them in Users"),
     ...when(hasAcls && copiesAcls, "Acls", "super.users and ACLs on the cluster or on * are not copied; use Users"),
@@ -227,7 +228,7 @@ function connectFindings({ connectGroups, omittedConnectTopics }: Survey): Findi
 function registryFindings({ compatibilityLevel: level }: Survey): Finding[] {
   if (level === null || level === "BACKWARD") return [];
   const problem = `the global compatibility level ${level} is not copied, and Tidemark's default is BACKWARD`;
-  const remedy = `set it with \`tidemark schemas compatibility --set ${level}\``;
+  const remedy = `set it with \`${shellCommand(["schemas", "compatibility", "--set", level])}\``;
   return difference("GlobalCompatibility", `${problem}; ${remedy}`);
 }
 

@@ -28,7 +28,7 @@ function extentOf(parts: readonly AclRow[]): string {
 }
 
 function skippedIssue({ acl, reason, detail, parts }: SkippedAcl): MirrorIssue {
-  const remedy = "if the target needs it, declare it in a User or add it with `tidemark acls add`";
+  const remedy = "if the target needs it, declare it in a User or add it (see `tidemark acls add --help`)";
   const causes: Record<SkippedAcl["reason"], string> = {
     ClusterWideAcl: `it is cluster-wide; ${remedy}`,
     MatchesLocalResource: `it matches the local ${acl.resourceType.toLowerCase()} ${detail}; ${remedy}`,
@@ -43,7 +43,8 @@ function skippedIssue({ acl, reason, detail, parts }: SkippedAcl): MirrorIssue {
 
 function keptIssue(acl: AclRow): MirrorIssue {
   const purpose = isAllow(acl) ? "for applications that move to the target" : "because it restricts a kept grant";
-  const message = `removed in the source, but kept ${purpose}; if it is not needed, use \`tidemark acls remove\``;
+  const remedy = "if it is not needed, remove it (see `tidemark acls remove --help`)";
+  const message = `removed in the source, but kept ${purpose}; ${remedy}`;
   return aclIssue(acl, { reason: "AclKept", message, isExpected: true });
 }
 

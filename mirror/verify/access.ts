@@ -20,8 +20,8 @@ export interface Access extends Both<readonly AclRow[]> {
 
 /** The other operations on the cluster are those of brokers, monitoring and the mirror, or follow from Write. */
 const CLUSTER_CHANGES: readonly Operation[] = ["ALL", "CREATE", "ALTER", "ALTER_CONFIGS"];
-const ADD = "declare the ACL in a User, or add it in the target with `tidemark acls add`";
-const REMOVE = "unless it is intended, remove it in the target with `tidemark acls remove`";
+const ADD = "declare the ACL in a User, or add it in the target (see `tidemark acls add --help`)";
+const REMOVE = "unless it is intended, remove it in the target (see `tidemark acls remove --help`)";
 
 const subjectOf = (acl: AclRow) => ({ kind: "acl", name: aclName(acl) }) as const;
 const resourceOf = ({ resourceType, resourceName }: AclRow): string => `${resourceType} ${resourceName}`;

@@ -13,7 +13,7 @@ import { settled, type Verification } from "./verification.ts";
 const SUBJECTS_PER_COMPARISON = 200;
 const CONFLICT_REMEDY = "check the registries' URLs, or mirror into a cluster that has no schemas of its own";
 const LATE_REMEDY =
-  "the mirror no longer copies this subject; if records need the version, use `tidemark schemas copy`";
+  "the mirror no longer copies this subject; if records need the version, see `tidemark schemas copy --help`";
 const DETAILS_REMEDY = "delete these versions permanently in the target, and copy them again";
 const SETTING_REMEDY = "the mirror does not copy this setting; set it in the target's registry";
 
@@ -64,7 +64,7 @@ async function uncopiedSettings({ source, target }: Both<RegistryApi>, subject: 
 async function importMode(target: RegistryApi, subject: string): Promise<Difference[]> {
   if ((await target.mode(subject)) !== "IMPORT") return [];
   const message = "the topic is promoted, but its subject is in IMPORT mode, so producers cannot register schemas";
-  const remedy = "repeat `tidemark mirror promote` with --force";
+  const remedy = "repeat the promotion with --force";
   return [different(subjectNamed(subject), "SubjectInImportMode", { message, remedy })];
 }
 
