@@ -58,7 +58,7 @@ function commandsIn(code: string): string[][] {
 }
 
 /** Messages that only name a command, which the reader must complete from its help. */
-const NAMED_ONLY = ["profiles set", "store check", "acls add", "acls remove"];
+const NAMED_ONLY = ["profiles set", "store check"];
 
 async function problemOf(words: readonly string[]): Promise<string | null> {
   const root = program();
@@ -68,10 +68,17 @@ async function problemOf(words: readonly string[]): Promise<string | null> {
   let problem: string | null = null;
   Object.assign(root.configureOutput(), { writeOut() {}, writeErr: (text: string) => (problem = text.trim()) });
   for (const leaf of leafCommands(root)) leaf.action(() => {});
-  // The parser prints its error before it throws, and also throws after the help.
-  await parse(root, words).catch(() => {});
+  // Commander prints its error before it throws, and also throws after the help.
+  await parse(root, words).catch((error: Error & { code?: string }) => {
+    if (!error.code?.startsWith("commander.")) problem ??= error.message;
+  });
   return problem;
 }
+
+test.each(["topic-list", "topics lisst", "topics list --nothing", "acls add", "topics delete ${topic}"])(
+  "a message with `tidemark %s` would be found",
+  async (line) => expect(await problemOf(commandsIn(`"run \`tidemark ${line}\`"`)[0]!)).not.toBeNull(),
+);
 
 test("every `tidemark` command in a message is accepted, also with a name that starts with a dash", async () => {
   const commands = sources.flatMap(({ file, code }) => commandsIn(code).map((words) => ({ file, words })));
