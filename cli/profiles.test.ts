@@ -116,6 +116,7 @@ test("a profile without a registry gets the command that adds one, and keeps its
   const access = clusterRegistry({ data: home, bootstrap: "p:1", profile: "guarded" }, "--url");
   env.restore();
   await expect(access).rejects.toThrow(
-    "`tidemark profiles set guarded --bootstrap p:1 --schema-registry URL --protected`; a secure cluster needs an https",
+    "`tidemark profiles set guarded --bootstrap p:1 --schema-registry URL --protected`; " +
+      "a secure cluster needs an https",
   );
 });
