@@ -12,9 +12,6 @@ const read = (file: string): string => readFileSync(path.join(cwd, file), "utf8"
 /** These name commands in help texts and tables, or have their own test. */
 const NOT_ADVICE = /\.test\.ts$|\/testing\/|\/command\.ts$|^cli\/(completion|conventions|kafka-)|^operator\/resources/;
 
-/** Their commands fail for a name that starts with a dash. */
-const UNCHECKED = ["console/api/missing-acl.ts", "console/web/pages/records/commands.ts"];
-
 /** The value of an expression. Users choose names, and a name may look like an option. */
 function valueOf(expression: string): string {
   if (/topic|group|user|owner|name\b|names\[/i.test(expression)) return "-x";
@@ -23,7 +20,7 @@ function valueOf(expression: string): string {
 
 /** The source without comments, and with each string that is written in pieces as one. */
 const sources = globSync("{broker,cli,client,common,console,controller,mirror,operator}/**/*.{ts,tsx}", { cwd })
-  .filter((file) => !NOT_ADVICE.test(file) && !UNCHECKED.includes(file))
+  .filter((file) => !NOT_ADVICE.test(file))
   .map((file) => ({ file, text: read(file) }))
   .filter(({ text }) => /tidemark |kubectl |helm |shellCommand|commandFor/.test(text))
   .map(({ file, text }) => ({ file, code: stripped(text, { keepStrings: true }).replaceAll(/["`]\s*\+\s*["`]/g, "") }));

@@ -72,11 +72,11 @@ export function exportCommand(view: View, options: readonly string[]): string | 
     ...(filter === null ? [] : [filter.kind === "cel" ? "--filter" : "--search", filter.source]),
     ...(query.isCommittedOnly ? [] : ["--uncommitted"]),
   ];
-  const consume = shellCommand(["consume", topic, ...selection, "--format", "json", ...options]);
+  const consume = shellCommand(["consume", ...selection, "--format", "json", ...options], [topic]);
   return `${consume} > ${quoted(exportName(topic))}`;
 }
 
 export const exportName = (topic: string): string => `${topic}.jsonl`;
 
 export const importCommand = (topic: string, partitioner: PartitionerName, options: readonly string[]): string =>
-  shellCommand(["produce", "TOPIC", exportName(topic), "--format", "json", "--partitioner", partitioner, ...options]);
+  shellCommand(["produce", "--format", "json", "--partitioner", partitioner, ...options], ["TOPIC", exportName(topic)]);
