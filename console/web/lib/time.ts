@@ -15,12 +15,19 @@ export const clockTick: ReadonlySignal<number> = tick;
 
 const offsetMinutes = (atMs: number): number => (usesUtc.value ? 0 : -new Date(atMs).getTimezoneOffset());
 
-/** "UTC", "UTC+2", "UTC−3:30". */
-export function zoneName(atMs = Date.now()): string {
-  const offset = offsetMinutes(atMs);
+function offsetName(offset: number): string {
   if (!offset) return "UTC";
   const [hours, minutes] = [Math.floor(Math.abs(offset) / 60), Math.round(Math.abs(offset) % 60)];
   return `UTC${offset > 0 ? "+" : "−"}${hours}${minutes === 0 ? "" : `:${String(minutes).padStart(2, "0")}`}`;
+}
+
+/** "UTC", "UTC+2", "UTC−3:30". Daylight-saving time makes the offset depend on the date. */
+export const zoneName = (atMs: number): string => offsetName(offsetMinutes(atMs));
+
+/** The zone for a heading above these times; null if their offsets differ, so that each has to name its own. */
+export function sharedZone(timesMs: readonly number[]): string | null {
+  const [offset = offsetMinutes(Date.now()), other] = new Set(timesMs.map(offsetMinutes));
+  return other === undefined ? offsetName(offset) : null;
 }
 
 /** "2026-03-01 14:05:09", without the zone. A timestamp that is no date is shown as its number. */
@@ -38,4 +45,10 @@ export const timeInputValue = (atMs: number): string => timeText(atMs).replace("
 export function timeOfInput(value: string): number | null {
   const atMs = Date.parse(usesUtc.value ? `${value}Z` : value);
   return value === "" || Number.isNaN(atMs) ? null : atMs;
+}
+
+/** The zone in which `timeOfInput` reads a value. In the hour that a clock change skips, it is the earlier zone. */
+export function zoneOfInput(value: string): string {
+  const atMs = timeOfInput(value);
+  return atMs === null ? zoneName(Date.now()) : offsetName((Date.parse(`${value}Z`) - atMs) / 60_000);
 }

@@ -19,7 +19,7 @@ const THEMES = {
 /** The user and the preferences, at the foot of the navigation. */
 export function UserMenu(): VNode {
   const { icon, next } = THEMES[theme.value];
-  const zone = zoneName();
+  const zone = zoneName(Date.now());
   const { principal, groups } = session.value ?? currentSession();
   return (
     <div class="user-menu">

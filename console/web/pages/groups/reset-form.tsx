@@ -4,7 +4,7 @@ import { useId, useState } from "preact/hooks";
 import type { GroupDetail, GroupPartition, OffsetTarget, TopicSelection } from "../../../api/groups.ts";
 import { partitionsIn } from "../../../api/offset-reset.ts";
 import { cluster, topicNamed } from "../../lib/cluster.ts";
-import { timeInputValue, timeOfInput, zoneName } from "../../lib/time.ts";
+import { timeInputValue, timeOfInput, zoneOfInput } from "../../lib/time.ts";
 import { Button } from "../../ui/button.tsx";
 import { Checkbox, Field, Segmented, TextField } from "../../ui/fields.tsx";
 
@@ -82,7 +82,10 @@ function TargetValue({ input, onChange }: FormProps): VNode {
       return <p class="muted">The group skips every stored record, and consumes only new ones.</p>;
     case "time":
       return (
-        <Field label={`Time (${zoneName()})`} hint="The group continues at the first record of this time or later.">
+        <Field
+          label={`Time (${zoneOfInput(input.time)})`}
+          hint="The group continues at the first record of this time or later."
+        >
           {(control) => (
             <input
               {...control}

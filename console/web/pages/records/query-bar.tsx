@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { FILTER_LENGTH_MAX } from "../../../api/records.ts";
 import { parameter, setParameters } from "../../lib/location.ts";
-import { timeInputValue, timeOfInput, zoneName } from "../../lib/time.ts";
+import { timeInputValue, timeOfInput, zoneName, zoneOfInput } from "../../lib/time.ts";
 import { Button } from "../../ui/button.tsx";
 import { Segmented } from "../../ui/fields.tsx";
 import { integerOf, partitionsOf, STARTS, type Start, type View } from "./view.ts";
@@ -37,12 +37,14 @@ interface DraftInputProps {
   readonly type: "text" | "datetime-local";
   readonly value: string;
   readonly placeholder?: string;
+  /** For a time, the zone of `value`. */
+  readonly zone?: string;
   /** The query parameters for a text; null if it is malformed. */
   readonly parse: (text: string) => Record<string, string | null> | null;
 }
 
 /** Applies its value on Enter, and when it loses the focus. */
-function DraftInput({ label, type, value, placeholder, parse }: DraftInputProps): VNode {
+function DraftInput({ label, type, value, placeholder, zone, parse }: DraftInputProps): VNode {
   const [draft, setDraft] = useDraft(value);
   const changes = parse(draft);
   const apply = (): void => {
@@ -59,7 +61,16 @@ function DraftInput({ label, type, value, placeholder, parse }: DraftInputProps)
       if (key === "Enter") apply();
     },
   };
-  if (type === "datetime-local") return <input {...shared} type="datetime-local" step={1} />;
+  if (type === "datetime-local") {
+    const draftZone = draft === value ? zone : zoneOfInput(draft);
+    const zonedLabel = `${label} in ${draftZone}`;
+    return (
+      <>
+        <input {...shared} aria-label={zonedLabel} title={zonedLabel} type="datetime-local" step={1} />
+        <span class="muted">{draftZone}</span>
+      </>
+    );
+  }
   return <input {...shared} type="text" class="records-short" placeholder={placeholder} autocomplete="off" />;
 }
 
@@ -89,15 +100,13 @@ function StartControl({ view }: { view: View }): VNode {
         ))}
       </select>
       {hasTime(start) && (
-        <>
-          <DraftInput
-            label={`Time in ${zoneName(at)}`}
-            type="datetime-local"
-            value={timeInputValue(at)}
-            parse={parseTime}
-          />
-          <span class="muted">{zoneName(at)}</span>
-        </>
+        <DraftInput
+          label="Time"
+          type="datetime-local"
+          value={timeInputValue(at)}
+          zone={zoneName(at)}
+          parse={parseTime}
+        />
       )}
       {start === "offset" && <DraftInput label="Offset" type="text" value={String(at)} parse={parseOffset} />}
     </>

@@ -6,7 +6,7 @@ import { printable } from "#base/printable.ts";
 import { counted } from "../../../api/format.ts";
 import type { FieldPath, RecordPosition, RecordRow } from "../../../api/records.ts";
 import { setParameters, withParameters } from "../../lib/location.ts";
-import { timeText, zoneName } from "../../lib/time.ts";
+import { sharedZone, timeText } from "../../lib/time.ts";
 import { useVirtualRows } from "../../lib/use-virtual-rows.ts";
 import { Button } from "../../ui/button.tsx";
 import { Badge, Time } from "../../ui/values.tsx";
@@ -23,12 +23,14 @@ export const markedText = ({ query: { filter } }: View): string | null =>
 const dateOf = (row: RecordRow | undefined): string =>
   row === undefined || row.timestampMs < 0 ? "" : (/^\S+ /.exec(timeText(row.timestampMs))?.[0] ?? "");
 
-function Head({ columns }: { columns: readonly FieldPath[] }): VNode {
+function Head({ columns, zone }: { columns: readonly FieldPath[]; zone: string | null }): VNode {
   const remove = (at: number): void => setParameters({ columns: columnsParameter(columns.toSpliced(at, 1)) });
   return (
     <thead>
       <tr aria-rowindex={1}>
-        <th scope="col" class="records-time">{`Time (${zoneName()})`}</th>
+        <th scope="col" class="records-time">
+          {zone === null ? "Time" : `Time (${zone})`}
+        </th>
         <th scope="col" class="numeric records-partition">
           Partition
         </th>
@@ -66,13 +68,19 @@ function TransactionMark({ row: { transaction } }: { row: RecordRow }): VNode | 
   );
 }
 
-function Row(props: { row: RecordRow; index: number; isOpen: boolean; marked: string | null }): VNode {
+function Row(props: {
+  row: RecordRow;
+  index: number;
+  isOpen: boolean;
+  marked: string | null;
+  hasZone: boolean;
+}): VNode {
   const { row, marked } = props;
   return (
     <tr aria-rowindex={props.index + 2} aria-current={props.isOpen || undefined} data-record={positionText(row)}>
       <td class="records-time muted">
         <span class="records-date number">{dateOf(row)}</span>
-        <Time atMs={row.timestampMs < 0 ? null : row.timestampMs} hasMs hasDate={false} hasZone={false} />
+        <Time atMs={row.timestampMs < 0 ? null : row.timestampMs} hasMs hasDate={false} hasZone={props.hasZone} />
       </td>
       <td class="numeric records-partition">{row.partition}</td>
       <td class="numeric">
@@ -153,7 +161,8 @@ export function RecordList({ feed, open }: { feed: RecordFeed; open: RecordPosit
   };
   const marked = markedText(view);
   const digits = String(rows.reduce((greatest, { offset }) => Math.max(greatest, offset), 0)).length;
-  const isOneDay = dateOf(rows[0]) === dateOf(rows.at(-1));
+  const zone = sharedZone(rows.map(({ timestampMs }) => timestampMs).filter((atMs) => atMs >= 0));
+  const isOneDay = zone !== null && dateOf(rows[0]) === dateOf(rows.at(-1));
   return (
     <div class="records-list" data-version={feed.version.value}>
       {feed.live.held.length > 0 && (
@@ -176,15 +185,24 @@ export function RecordList({ feed, open }: { feed: RecordFeed; open: RecordPosit
           class={isOneDay ? "table records-one-day" : "table"}
           aria-label="Records"
           aria-rowcount={rows.length + 1}
-          style={{ "--columns": view.columns.length, "--digits": digits }}
+          style={{ "--columns": view.columns.length, "--digits": digits, "--zone": Number(zone === null) }}
           onClick={openRow}
         >
-          <Head columns={view.columns} />
+          <Head columns={view.columns} zone={zone} />
           <tbody>
             <Spacer heightPx={spaceBeforePx} />
             {rows.slice(start, end).map((row, at) => {
               const isOpen = row.partition === open?.partition && row.offset === open.offset;
-              return <Row key={positionText(row)} row={row} index={start + at} isOpen={isOpen} marked={marked} />;
+              return (
+                <Row
+                  key={positionText(row)}
+                  row={row}
+                  index={start + at}
+                  isOpen={isOpen}
+                  marked={marked}
+                  hasZone={zone === null}
+                />
+              );
             })}
             <Spacer heightPx={spaceAfterPx} />
           </tbody>
