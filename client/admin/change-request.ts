@@ -10,6 +10,9 @@ const IN_DOUBT = "an earlier attempt of this request may have succeeded, so chec
 
 const withDoubt = (message: string): string => `${message.replace(/\.$/, "")} (${IN_DOUBT})`;
 
+/** Whether the error says that its change may have been applied. */
+export const isInDoubt = (error: unknown): boolean => isTidemarkError(error) && error.message.includes(IN_DOUBT);
+
 /**
  * A request that is not idempotent. If its response is lost, the broker may reject the retry because of the first
  * attempt. That rejection is a success only with evidence, because the lost response may have been a rejection too.

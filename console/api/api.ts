@@ -6,6 +6,7 @@
 import type { AccessApi } from "./access.ts";
 import type { BackupApi } from "./backup.ts";
 import type { BrokersApi } from "./brokers.ts";
+import type { ChangesApi } from "./changes.ts";
 import type { GroupsApi } from "./groups.ts";
 import type { LiveApi } from "./live.ts";
 import type { Problem } from "./problem.ts";
@@ -14,7 +15,16 @@ import type { SchemasApi } from "./schemas.ts";
 import type { SessionApi } from "./session.ts";
 import type { TopicsApi } from "./topics.ts";
 
-type Api = SessionApi & LiveApi & BrokersApi & TopicsApi & RecordsApi & GroupsApi & AccessApi & BackupApi & SchemasApi;
+type Api = SessionApi &
+  LiveApi &
+  BrokersApi &
+  TopicsApi &
+  RecordsApi &
+  GroupsApi &
+  AccessApi &
+  BackupApi &
+  SchemasApi &
+  ChangesApi;
 
 export type CallName = { [N in keyof Api]: Api[N] extends { output: unknown } ? N : never }[keyof Api];
 export type StreamName = { [N in keyof Api]: Api[N] extends { event: unknown } ? N : never }[keyof Api];

@@ -1,5 +1,10 @@
 import type { NeededAcl } from "#contract/denial-advice.ts";
 
+export interface PageLink {
+  readonly label: string;
+  readonly href: string;
+}
+
 /** Why a request failed. It is the body of every error response of the API. */
 export interface Problem {
   readonly kind:
@@ -15,6 +20,8 @@ export interface Problem {
     | "unavailable"
     /** The browser cannot reach the console's server. */
     | "disconnected"
+    /** A change may have been applied, or may still be. */
+    | "unknown-outcome"
     | "internal";
   /** One line that says what is wrong and what to do. */
   readonly message: string;
@@ -22,6 +29,8 @@ export interface Problem {
   readonly command?: string;
   /** What was denied. `access.explainDenial` says why. */
   readonly acl?: NeededAcl;
+  /** The page that shows whether a change with an unknown outcome was applied. The browser adds it. */
+  readonly page?: PageLink;
 }
 
 export class ProblemError extends Error {

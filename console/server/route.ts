@@ -2,6 +2,7 @@ import type { Check } from "#base/shape.ts";
 import type { BrokerAccess } from "../../client/access.ts";
 import type { AdminClient } from "../../client/admin/admin-client.ts";
 import type { CallName, EventOf, InputOf, OutputOf, StreamName } from "../api/api.ts";
+import type { ChangeName } from "../api/changes.ts";
 import type { ConsoleOptions } from "./options.ts";
 
 interface Closable {
@@ -32,7 +33,7 @@ export interface Viewer extends Scope {
 
 export interface RequestContext {
   readonly viewer: Viewer;
-  /** Aborted when the browser closes the request, or the session ends. */
+  /** Aborted when the session ends, or the browser closes a request that is not a change. */
   readonly signal: AbortSignal;
 }
 
@@ -50,15 +51,22 @@ export type Route = { readonly name: string; readonly accepts: Check } & (
 type CallHandler<N extends CallName> = (input: InputOf<N>, context: RequestContext) => Promise<OutputOf<N>>;
 
 /** A request that changes nothing in the cluster. */
-export const query = <N extends CallName>(name: N, accepts: Check, handle: CallHandler<N>): Route => ({
+export const query = <N extends Exclude<CallName, ChangeName>>(
+  name: N,
+  accepts: Check,
+  handle: CallHandler<N>,
+): Route => ({
   kind: "query",
   name,
   accepts,
   handle,
 });
 
-/** A request that changes the cluster. A read-only console rejects it. */
-export const change = <N extends CallName>(name: N, accepts: Check, handle: CallHandler<N>): Route => ({
+/**
+ * A request that changes the cluster. A read-only console rejects it. A ProblemError of the handler reaches the
+ * browser unchanged, so it has to say if the outcome is unknown.
+ */
+export const change = <N extends ChangeName>(name: N, accepts: Check, handle: CallHandler<N>): Route => ({
   kind: "change",
   name,
   accepts,

@@ -122,7 +122,11 @@ export async function applyReset(
   const offsets = await groups.committed(id, kind);
   const committed = new Map(offsets.map((one) => [topicPartitionKey(one), one.offset]));
   const reason = whyStale(changes, { committed, bounds, isUndo });
-  if (reason !== null) return { kind: "stale", reason };
+  if (reason !== null) {
+    // An earlier request, whose outcome was unknown, may have committed these offsets.
+    const isApplied = changes.every((one) => (committed.get(topicPartitionKey(one))?.toString() ?? null) === one.to);
+    return isApplied ? { kind: "applied" } : { kind: "stale", reason };
+  }
   const deleted = changes.filter(({ to }) => to === null);
   if (kind === "share" && keepsOffsetsBeside(deleted, offsets)) {
     return { kind: "stale", reason: "the share group now has offsets for other partitions of the same topic" };

@@ -2,11 +2,13 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { type Routes, startingWith } from "#adapters/express-router.ts";
 import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
-import { type Check, isObject } from "#base/shape.ts";
+import { type Check, isObject, object } from "#base/shape.ts";
 import { isAuthenticationFailure } from "../../../client/errors.ts";
 import { type OutputOf, SESSION_HEADER } from "../../api/api.ts";
+import { CHANGE_HEADER, type ChangeOutcome } from "../../api/changes.ts";
 import { ProblemError } from "../../api/problem.ts";
 import type { Credentials, SessionInfo } from "../../api/session.ts";
+import { matching } from "../input-checks.ts";
 import type { ConsoleOptions } from "../options.ts";
 import type { Route } from "../route.ts";
 import type { AddressTokens } from "../sessions/address-tokens.ts";
@@ -14,10 +16,10 @@ import { cookiesIn, setCookie } from "../sessions/cookies.ts";
 import { isCredentials, type Logins } from "../sessions/logins.ts";
 import type { Session, Sessions } from "../sessions/sessions.ts";
 import { EventStream } from "./event-stream.ts";
-import { problemOf } from "./problems.ts";
+import { changeProblemOf, problemOf } from "./problems.ts";
 import { RequestBodies, SMALL_BODY_BYTES } from "./request-body.ts";
 import { rejectForeignRequest } from "./request-checks.ts";
-import { sendJson } from "./responses.ts";
+import { sendJson, sendProblem } from "./responses.ts";
 
 interface Parts {
   readonly clock: Clock;
@@ -34,6 +36,8 @@ interface Exchange {
 
 /** A change may carry a record, which is a third larger as base64. */
 const BODY_BYTES_MAX = { query: 2 * 1024 * 1024, stream: 2 * 1024 * 1024, change: 16 * 1024 * 1024 };
+
+const isChangeId = matching(/^[\w-]{1,64}$/);
 
 /** Responds to the requests of console/api/api.ts. */
 export class ApiHandler {
@@ -64,8 +68,11 @@ export class ApiHandler {
     small("session.logout", isObject, (exchange) => this.#logout(exchange));
     small("session.touch", isObject, ({ request }) => this.#requiredSession(request).touch());
     small("address.create", isObject, ({ request }) => this.#createAddress(request));
+    small("changes.outcome", object({ id: isChangeId }), ({ request }, input) =>
+      this.#requiredSession(request).changes.outcomeOf((input as { id: string }).id),
+    );
     for (const route of this.#parts.routes) {
-      router.post(apiPath + route.name, (request, response) => this.#admit(route, { request, response }));
+      router.post(apiPath + route.name, (request, response) => this.#respond(route, { request, response }));
     }
     router.post(startingWith(apiPath), (request) => {
       this.#requiredSession(request);
@@ -131,21 +138,45 @@ export class ApiHandler {
     throw new ProblemError({ kind: "denied", message: "the request does not have this console's secret" });
   }
 
-  async #admit(route: Route, { request, response }: Exchange): Promise<void> {
+  async #respond(route: Route, exchange: Exchange): Promise<void> {
+    const { request, response } = exchange;
     const session = this.#requiredSession(request);
-    if (route.kind === "change" && this.#options.isReadOnly) {
-      throw new ProblemError({ kind: "read-only", message: "this console is read-only" });
+    if (route.kind !== "change") {
+      const output = await this.#admit(route, session, exchange);
+      if (route.kind === "query") sendJson(response, output);
+      return;
     }
+    if (this.#options.isReadOnly) throw new ProblemError({ kind: "read-only", message: "this console is read-only" });
+    const change = (): Promise<ChangeOutcome> =>
+      this.#admit(route, session, exchange).then(
+        (output) => ({ output: output ?? null }),
+        (error: unknown) => changeProblemOf(error, { logger: this.#options.logger, request: route.name }),
+      );
+    const id = request.headers[CHANGE_HEADER];
+    const outcome = await (isChangeId(id) ? session.changes.once(id as string, change) : change());
+    if ("problem" in outcome) sendProblem(response, outcome.status, outcome.problem);
+    else sendJson(response, outcome.output);
+  }
+
+  /** Resolves to the output of a call, or when a stream has ended. */
+  async #admit(route: Route, session: Session, { request, response }: Exchange): Promise<unknown> {
     const { controller, release } = session.admit(route.kind === "stream" ? "stream" : "call");
     const { signal } = controller;
-    response.once("close", () => {
-      controller.abort(new ProblemError({ kind: "disconnected", message: "the request was closed" }));
-    });
-    try {
-      await this.#bodies.with(request, { bytesMax: BODY_BYTES_MAX[route.kind], accepts: route.accepts }, (input) => {
-        signal.throwIfAborted();
-        return this.#handle(route, input as never, { session, controller, response });
+    // A change runs to its end, so that the browser can still learn its outcome.
+    if (route.kind !== "change") {
+      response.once("close", () => {
+        controller.abort(new ProblemError({ kind: "disconnected", message: "the request was closed" }));
       });
+    }
+    try {
+      return await this.#bodies.with(
+        request,
+        { bytesMax: BODY_BYTES_MAX[route.kind], accepts: route.accepts },
+        (input) => {
+          signal.throwIfAborted();
+          return this.#handle(route, input as never, { session, controller, response });
+        },
+      );
     } finally {
       release();
     }
@@ -155,7 +186,7 @@ export class ApiHandler {
     route: Route,
     input: never,
     { session, controller, response }: { session: Session; controller: AbortController; response: ServerResponse },
-  ): Promise<void> {
+  ): Promise<unknown> {
     const { logger } = this.#options;
     const { viewer } = session;
     const { signal } = controller;
@@ -170,7 +201,7 @@ export class ApiHandler {
       if (route.kind === "change")
         logger.info("change requested", { request: route.name, principal: viewer.principal });
       try {
-        return sendJson(response, await route.handle(input, { viewer, signal }));
+        return await route.handle(input, { viewer, signal });
       } catch (error) {
         throw failureOf(error);
       }
@@ -186,5 +217,6 @@ export class ApiHandler {
     } finally {
       controller.abort(new ProblemError({ kind: "disconnected", message: "the stream has ended" }));
     }
+    return null;
   }
 }

@@ -1,6 +1,8 @@
 import { isTidemarkError } from "#base/errors.ts";
 import type { Logger } from "#base/logging.ts";
+import { isInDoubt } from "../../../client/admin/change-request.ts";
 import { denialIn, type KafkaError, kafkaErrorIn } from "../../../client/errors.ts";
+import { unknownOutcome } from "../../api/changes.ts";
 import { isProblemError, type Problem, ProblemError } from "../../api/problem.ts";
 
 const STATUSES: Readonly<Record<Problem["kind"], number>> = {
@@ -14,6 +16,7 @@ const STATUSES: Readonly<Record<Problem["kind"], number>> = {
   internal: 500,
   unavailable: 503,
   disconnected: 503,
+  "unknown-outcome": 503,
 };
 
 /** A problem for which HTTP has a more specific status than that of its kind. */
@@ -66,4 +69,24 @@ export function problemOf(
   logger.error("internal error in a request", { request, error: Error.isError(error) ? error.stack : String(error) });
   const message = "this is a bug in Tidemark, please report it; the console's log has the details";
   return { status: STATUSES.internal, problem: { kind: "internal", message } };
+}
+
+/** Like `problemOf`, for a change. Only a rejection shows that a change was not applied. */
+export function changeProblemOf(
+  error: unknown,
+  context: { logger: Logger; request: string },
+): { status: number; problem: Problem } {
+  const { status, problem } = problemOf(error, context);
+  const unknown = unknownOutcome(problem.message);
+  if (problem.kind === "no-session") {
+    return { status, problem: { ...problem, message: `${problem.message} (the outcome of your change is unknown)` } };
+  }
+  const isUnconfirmed =
+    problem.kind === "unavailable" ||
+    problem.kind === "internal" ||
+    isInDoubt(error) ||
+    kafkaErrorIn(error)?.errorName === "UNKNOWN_SERVER_ERROR";
+  return isUnconfirmed && !isProblemError(error)
+    ? { status: STATUSES[unknown.kind], problem: unknown }
+    : { status, problem };
 }

@@ -7,6 +7,7 @@ import { writeBatches } from "../../../client/producer/produce-request.ts";
 import { subjectWarnings } from "../../../client/schemas/subject-check.ts";
 import { RECORD_PARTS, type RecordPart, withoutIdHeader } from "../../../client/schemas/wire-format.ts";
 import type { InputOf, OutputOf } from "../../api/api.ts";
+import { unknownOutcome } from "../../api/changes.ts";
 import { ProblemError } from "../../api/problem.ts";
 import type { RecordPosition, TypedBytes } from "../../api/records.ts";
 import type { RequestContext } from "../route.ts";
@@ -19,7 +20,13 @@ type Destination = InputOf<"records.resend">["to"];
 
 const ACKS_MS_MAX = 5000;
 /** After these errors of a produce request the record may be in the log. */
-const UNCERTAIN = ["REQUEST_TIMED_OUT", "NOT_ENOUGH_REPLICAS_AFTER_APPEND", "NOT_LEADER_OR_FOLLOWER"];
+const UNCERTAIN = [
+  "REQUEST_TIMED_OUT",
+  "NOT_ENOUGH_REPLICAS_AFTER_APPEND",
+  "NOT_LEADER_OR_FOLLOWER",
+  "KAFKA_STORAGE_ERROR",
+  "UNKNOWN_SERVER_ERROR",
+];
 
 function bytesOf(typed: TypedBytes | null, name: string): Buffer | null {
   if (typed === null) return null;
@@ -99,8 +106,7 @@ async function write(
     const reason = source.retriableReason(error);
     const kafkaError = kafkaErrorIn(error);
     if (kafkaError === null || UNCERTAIN.includes(kafkaError.errorName)) {
-      const message = `the record may or may not have been written: ${reason}; check partition ${partition} first`;
-      throw new ProblemError({ kind: "unavailable", message });
+      throw new ProblemError(unknownOutcome(`${reason}; look for the record in partition ${partition}`));
     }
     const kind = kafkaError.isRetriable ? "unavailable" : "invalid";
     throw new ProblemError({ kind, message: `the record was not written: ${reason}` });

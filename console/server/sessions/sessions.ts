@@ -5,6 +5,7 @@ import { AdminClient } from "../../../client/admin/admin-client.ts";
 import { ProblemError } from "../../api/problem.ts";
 import type { ConsoleScope, Viewer } from "../route.ts";
 import { ClosableScope } from "../scope.ts";
+import { ChangeLog } from "./change-log.ts";
 import type { Identity, Renewal } from "./identity.ts";
 import { digestOf, newSecret } from "./secrets.ts";
 
@@ -52,6 +53,7 @@ export class Session {
   readonly id = newSecret();
   readonly secret = newSecret();
   readonly viewer: Viewer;
+  readonly changes = new ChangeLog();
   touchedAtMs = 0;
   readonly #options: SessionOptions;
   readonly #requests = { call: new Set<AbortController>(), stream: new Set<AbortController>() };
