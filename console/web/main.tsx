@@ -5,8 +5,10 @@ import { startNavigation } from "./lib/location.ts";
 import { applyPreferences } from "./lib/preferences.ts";
 import { App } from "./shell/app.tsx";
 import { startSession } from "./shell/session-flow.ts";
+import { startInputGuard } from "./ui/input-guard.ts";
 
 applyPreferences();
 startSession();
 startNavigation();
+startInputGuard();
 render(<App />, document.getElementById("app")!);

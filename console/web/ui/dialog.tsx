@@ -4,10 +4,10 @@ import { X } from "lucide-preact";
 import type { ComponentChildren, RefObject, VNode } from "preact";
 import { useEffect, useId, useLayoutEffect, useRef } from "preact/hooks";
 import { printable } from "#base/printable.ts";
-import { useAction } from "../lib/use-call.ts";
 import { Button } from "./button.tsx";
 import { EquivalentCommand } from "./code.tsx";
-import { ProblemNotice } from "./states.tsx";
+import { clearancePx, markStep } from "./input-guard.ts";
+import { useSubmission } from "./submission.tsx";
 
 interface DialogProps {
   readonly title: string;
@@ -36,6 +36,8 @@ export function useModal(): RefObject<HTMLDialogElement | null> {
   useLayoutEffect(() => {
     dialog.current?.showModal();
     dialog.current?.querySelector<HTMLElement>("input:not([type=radio]), input:checked, select, textarea")?.focus();
+    markStep();
+    return markStep;
   }, []);
   return dialog;
 }
@@ -75,29 +77,45 @@ interface FormDialogProps extends DialogProps {
   readonly extraAction?: ComponentChildren;
 }
 
+/** Keeps the submit button of each new step away from the pointer and the focus that have opened the step. */
+function useStep(actions: RefObject<HTMLElement | null>, step: string): void {
+  useLayoutEffect(() => {
+    const row = actions.current!;
+    const button = row.querySelector("[type=submit]")!;
+    markStep();
+    if (document.activeElement === button) row.focus();
+    row.style.paddingTop = "";
+    row.style.paddingTop = `${clearancePx(button)}px`;
+  }, [step]);
+}
+
+/** A change of the title, the submit label or `isDestructive` starts a new step. */
 export function FormDialog(props: FormDialogProps): VNode {
-  const { submitLabel, onSubmit, command, isDestructive = false, canSubmit = true, onClose } = props;
-  const { run, isBusy, problem } = useAction();
+  const { submitLabel, command, isDestructive = false, onClose } = props;
+  const submission = useSubmission(props.onSubmit);
+  const { isWaiting: isBusy, problem, notice } = submission;
+  const canSubmit = (props.canSubmit ?? true) && !submission.isBlocked;
   const actions = useRef<HTMLDivElement | null>(null);
+  useStep(actions, JSON.stringify([props.title, submitLabel, isDestructive]));
   useEffect(() => {
     if (problem !== null) actions.current?.scrollIntoView({ block: "nearest" });
   }, [problem]);
   const submit = (event: Event): void => {
     event.preventDefault();
-    if (canSubmit) run(onSubmit);
+    if (canSubmit) submission.submit();
   };
   return (
     <Dialog title={props.title} onClose={onClose} isWide={props.isWide ?? false} isBusy={isBusy}>
       <form class="stack" onSubmit={submit} aria-busy={isBusy}>
         {props.children}
         {command !== null && <EquivalentCommand command={command} />}
-        {problem !== null && <ProblemNotice problem={problem} />}
-        <div ref={actions} class="dialog-actions">
+        {notice}
+        <div ref={actions} class="dialog-actions" tabIndex={-1}>
           <div class="dialog-extra">{props.extraAction}</div>
           <Button onClick={onClose} isDisabled={isBusy}>
             Cancel
           </Button>
-          <Button type="submit" kind={isDestructive ? "danger" : "primary"} isDisabled={isBusy || !canSubmit}>
+          <Button type="submit" kind={isDestructive ? "danger" : "primary"} isDisabled={!canSubmit}>
             {submitLabel}
           </Button>
         </div>
