@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import type { PreviewedChange } from "./groups.ts";
-import { changeCommands, partitionsIn, previewSummary, resetCommands, reversed } from "./offset-reset.ts";
+import { changeCommands, partitionsIn, previewSummary, resetCommands } from "./offset-reset.ts";
 
 test("partitions are numbers and ranges; an empty text selects all", () => {
   expect([partitionsIn(" 7, 0 - 2,1"), partitionsIn(" ")]).toEqual([[0, 1, 2, 7], null]);
@@ -42,7 +42,8 @@ test("commands quote the group id, and keep it from being read as an option", ()
     principal: "User:ANONYMOUS",
     commandOptions,
   } as const;
-  expect(changeCommands(group, reversed([change(4), change(null)]))).toEqual([
+  const changes = ["5", null].map((to) => ({ topic: "orders", partition: 0, from: "9", to }));
+  expect(changeCommands(group, changes)).toEqual([
     "tidemark groups reset --topic=orders --partition=0 --to=5 --cluster shop -- --help",
     "kafka-consumer-groups.sh --bootstrap-server kafka:9092 --delete-offsets --group=--help --topic=orders:0",
   ]);

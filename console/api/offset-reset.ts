@@ -82,6 +82,3 @@ export function changeCommands(group: ChangedGroup, changes: readonly OffsetChan
   );
   return [...new Set(lines)];
 }
-
-export const reversed = (changes: readonly OffsetChange[]): OffsetChange[] =>
-  changes.map(({ topic, partition, from, to }) => ({ topic, partition, from: to, to: from }));

@@ -2,39 +2,41 @@ import { signal } from "@preact/signals";
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { counted, exact, nameText } from "../../../api/format.ts";
-import type { GroupDetail, GroupPartition, OffsetChange, PreviewedChange, ResetPreview } from "../../../api/groups.ts";
-import { placeText } from "../../../api/lag-explanation.ts";
-import { changeCommands, commandOn, previewSummary, resetCommands, reversed } from "../../../api/offset-reset.ts";
+import type { GroupDetail, GroupPartition, OffsetChange, ResetPreview } from "../../../api/groups.ts";
+import { changeCommands, commandOn, previewSummary, resetCommands } from "../../../api/offset-reset.ts";
 import { ProblemError } from "../../../api/problem.ts";
+import { type PastReset, seriesStart, undoOf } from "../../../api/reset-history.ts";
 import { refreshCluster } from "../../lib/cluster.ts";
 import { navigate } from "../../lib/location.ts";
 import { paths } from "../../lib/paths.ts";
-import { call } from "../../lib/server.ts";
+import { call, problemOf } from "../../lib/server.ts";
 import { currentSession } from "../../lib/session.ts";
+import { timeText, zoneName } from "../../lib/time.ts";
 import { Button } from "../../ui/button.tsx";
 import { CodeBlock, EquivalentCommand } from "../../ui/code.tsx";
-import { type Column, DataTable } from "../../ui/data-table.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
-import { TextField } from "../../ui/fields.tsx";
+import { SelectField, TextField } from "../../ui/fields.tsx";
 import { Notice } from "../../ui/states.tsx";
 import { showDone } from "../../ui/toast-store.ts";
-import { Count, Name } from "../../ui/values.tsx";
+import { CHANGE_COLUMNS, OffsetChanges, PREVIEW_COLUMNS } from "./offset-changes.tsx";
 import { initialInput, ResetForm, selectionOf, targetOf } from "./reset-form.tsx";
 
-export interface AppliedReset {
-  readonly atMs: number;
-  readonly changes: readonly OffsetChange[];
-}
-
-/** The latest reset of each group that can be undone. It outlasts navigation, but not a page load. */
-const resets = signal<ReadonlyMap<string, AppliedReset | null>>(new Map());
+/** The resets of each group that can be undone, oldest first. They outlast navigation, but not a page load. */
+const histories = signal<ReadonlyMap<string, readonly PastReset[]>>(new Map());
 
 const keyOf = (id: string): string => JSON.stringify([currentSession().principal, id]);
 
-export const latestReset = (id: string): AppliedReset | null => resets.value.get(keyOf(id)) ?? null;
+export const pastResets = (id: string): readonly PastReset[] => histories.value.get(keyOf(id)) ?? [];
 
-export function rememberReset(id: string, reset: AppliedReset | null): void {
-  resets.value = new Map(resets.peek()).set(keyOf(id), reset);
+export function setPastResets(id: string, resets: readonly PastReset[]): void {
+  histories.value = new Map(histories.peek()).set(keyOf(id), resets);
+}
+
+function rememberReset(id: string, preview: ResetPreview, { isConfirmed }: { isConfirmed: boolean }): void {
+  const [earlier, canUndo] = [pastResets(id), preview.whyNoUndo === null];
+  // A first offset that cannot be removed must not prevent the undo of earlier resets.
+  const changes = preview.changes.filter(({ from }) => canUndo || (from !== null && earlier.length > 0));
+  if (changes.length > 0) setPastResets(id, [...earlier, { atMs: Date.now(), changes, isConfirmed }]);
 }
 
 interface DialogProps {
@@ -72,41 +74,18 @@ function ActiveNotice({ group: { memberCount }, change }: { group: GroupDetail; 
   );
 }
 
-const offsetCell = (offset: string | null): VNode => (
-  <span class={offset === null ? "muted" : "number"}>{offset ?? "None"}</span>
-);
-
-const CHANGE_COLUMNS: readonly Column<OffsetChange>[] = [
-  { label: "Partition", cell: (row) => <Name text={placeText(row)} /> },
-  { label: "Offset now", cell: ({ from }) => offsetCell(from), isNumeric: true, widthRem: 8 },
-  { label: "New offset", cell: ({ to }) => offsetCell(to), isNumeric: true, widthRem: 8 },
-];
-
-function effectText({ skippedRecords }: PreviewedChange): string {
-  if (skippedRecords === null) return "First offset";
-  return skippedRecords === 0
-    ? "None"
-    : `${skippedRecords > 0 ? "Skips" : "Repeats"} ${exact(Math.abs(skippedRecords))}`;
-}
-
-const PREVIEW_COLUMNS: readonly Column<PreviewedChange>[] = [
-  ...CHANGE_COLUMNS,
-  { label: "Effect", cell: effectText, isNumeric: true, widthRem: 10 },
-  { label: "New lag", cell: ({ lagRecords }) => <Count value={lagRecords} />, isNumeric: true, widthRem: 6 },
-];
-
-function Preview({ preview }: { preview: ResetPreview }): VNode {
+function Preview({ preview, isSent }: { preview: ResetPreview; isSent: boolean }): VNode {
   const summary = useRef<HTMLParagraphElement | null>(null);
-  // Takes the focus from the submit button, so that a second Enter does not confirm an unread preview.
+  // Screen readers continue at the summary.
   useLayoutEffect(() => summary.current?.focus(), [preview]);
   return (
     <>
       <p ref={summary} class="reset-summary" tabIndex={-1}>
         {previewSummary(preview.changes)}
       </p>
-      <DataTable label="New offsets" columns={PREVIEW_COLUMNS} rows={preview.changes} keyOf={placeText} />
+      <OffsetChanges label="New offsets" columns={PREVIEW_COLUMNS} rows={preview.changes} />
       <p class="muted">
-        Nothing has changed yet. Confirming commits exactly these offsets.{" "}
+        {!isSent && "Nothing has changed yet. "}Confirming commits exactly these offsets.{" "}
         {preview.whyNoUndo === null
           ? "You can undo that until the group commits again."
           : `That cannot be undone: ${preview.whyNoUndo}.`}
@@ -133,6 +112,7 @@ export function ResetDialog(props: DialogProps & { readonly skipped: GroupPartit
   const [input, setInput] = useState(() => initialInput(group, props.skipped));
   const [preview, setPreview] = useState<ResetPreview | null>(null);
   const [staleReason, setStaleReason] = useState<string | null>(null);
+  const [isSent, setSent] = useState(false);
   const [target, topics] = [targetOf(input), selectionOf(input)];
   const request = target === null || topics === null ? null : { id, target, topics };
   const show = (next: ResetPreview | null): void => {
@@ -143,9 +123,13 @@ export function ResetDialog(props: DialogProps & { readonly skipped: GroupPartit
   const submit = async (): Promise<void> => {
     if (!isConfirming) return show(await call("groups.previewReset", request!));
     const changes = preview.changes.map(({ topic, partition, from, to }) => ({ topic, partition, from, to }));
-    const reason = await apply(id, changes, { isUndo: false });
+    setSent(true);
+    const reason = await apply(id, changes, { isUndo: false }).catch((error: unknown) => {
+      if (problemOf(error).kind === "unknown-outcome") rememberReset(id, preview, { isConfirmed: false });
+      throw error;
+    });
     if (reason !== null) return setStaleReason(reason);
-    rememberReset(id, preview.whyNoUndo === null ? { atMs: Date.now(), changes } : null);
+    rememberReset(id, preview, { isConfirmed: true });
     showDone(`Reset the offsets of ${counted(changes.length, "partition")}`);
     props.onChanged();
     onClose();
@@ -163,7 +147,11 @@ export function ResetDialog(props: DialogProps & { readonly skipped: GroupPartit
       extraAction={preview !== null && <Button onClick={() => show(null)}>Back</Button>}
     >
       <ActiveNotice group={group} change="Kafka accepts new offsets" />
-      {preview === null ? <ResetForm input={input} onChange={setInput} /> : <Preview preview={preview} />}
+      {preview === null ? (
+        <ResetForm input={input} onChange={setInput} />
+      ) : (
+        <Preview preview={preview} isSent={isSent} />
+      )}
       {request !== null && <Commands lines={resetCommands(commandTarget(group), request.topics, request.target)} />}
       {staleReason !== null && (
         <div role="alert">
@@ -176,13 +164,15 @@ export function ResetDialog(props: DialogProps & { readonly skipped: GroupPartit
   );
 }
 
-export function UndoDialog({
-  group,
-  reset,
-  onClose,
-  onChanged,
-}: DialogProps & { readonly reset: AppliedReset }): VNode {
-  const changes = reversed(reset.changes);
+function resetText({ atMs, changes }: PastReset, index: number): string {
+  const time = `${timeText(atMs, { hasDate: false })} ${zoneName(atMs)}`;
+  return `Reset ${index + 1}: ${counted(changes.length, "partition")} at ${time}`;
+}
+
+export function UndoDialog({ group, onClose, onChanged }: DialogProps): VNode {
+  const [resets] = useState(() => pastResets(group.id));
+  const [first, setFirst] = useState(() => seriesStart(resets));
+  const changes = undoOf(resets.slice(first), group.partitions);
   const submit = async (): Promise<void> => {
     const reason = await apply(group.id, changes, { isUndo: true });
     if (reason !== null) {
@@ -190,7 +180,7 @@ export function UndoDialog({
       throw new ProblemError({ kind: "invalid", message });
     }
     onClose();
-    rememberReset(group.id, null);
+    setPastResets(group.id, resets.slice(0, first));
     showDone("Restored the previous offsets");
     onChanged();
   };
@@ -205,8 +195,18 @@ export function UndoDialog({
       isWide
     >
       <ActiveNotice group={group} change="Kafka accepts new offsets" />
-      <p>The group gets the offsets back that it had before the reset.</p>
-      <DataTable label="Restored offsets" columns={CHANGE_COLUMNS} rows={changes} keyOf={placeText} />
+      {resets.length === 1 ? (
+        <p>The group gets the offsets back that it had before the reset.</p>
+      ) : (
+        <SelectField
+          label="Restore the offsets from before"
+          value={String(first)}
+          options={resets.map((reset, index) => [String(index), resetText(reset, index)] as const)}
+          onChange={(index) => setFirst(Number(index))}
+          hint="This also undoes every later reset."
+        />
+      )}
+      <OffsetChanges label="Restored offsets" columns={CHANGE_COLUMNS} rows={changes} />
       <Commands lines={changeCommands(commandTarget(group), changes)} />
     </FormDialog>
   );
@@ -219,7 +219,7 @@ export function DeleteDialog({ group, onClose }: Omit<DialogProps, "onChanged">)
   const expected = isTypable ? group.id : "delete";
   const submit = async (): Promise<void> => {
     await call("groups.delete", { id: group.id });
-    rememberReset(group.id, null);
+    setPastResets(group.id, []);
     void refreshCluster();
     showDone(`Deleted group ${nameText(group.id)}`);
     navigate(paths.groups, { replaces: true });

@@ -27,7 +27,7 @@ import { Button } from "../../ui/button.tsx";
 import { Facts, Page } from "../../ui/page.tsx";
 import { Empty, Loaded, Notice, ProblemNotice } from "../../ui/states.tsx";
 import { Badge, Duration, Name, Time, Unknown } from "../../ui/values.tsx";
-import { DeleteDialog, latestReset, rememberReset, ResetDialog, UndoDialog } from "./group-dialogs.tsx";
+import { DeleteDialog, pastResets, ResetDialog, setPastResets, UndoDialog } from "./group-dialogs.tsx";
 import { Members, Partitions } from "./group-tables.tsx";
 import { Trend, TYPE_LABELS } from "./shared.tsx";
 
@@ -43,7 +43,7 @@ const whyNot = ({ id }: GroupDetail, operation: string, isAllowed: boolean): Pro
 
 /** Null shortly after a reset, whose jump is no trend. */
 function trendOf({ id }: GroupDetail): number | null {
-  if (Date.now() - (latestReset(id)?.atMs ?? 0) < TREND_SECONDS * 1000) return null;
+  if (Date.now() - (pastResets(id).at(-1)?.atMs ?? 0) < TREND_SECONDS * 1000) return null;
   return cluster.value?.groups.find((one) => one.id === id)?.lagTrend ?? null;
 }
 
@@ -94,21 +94,25 @@ function Explanation({ group, open }: PartProps): VNode {
 }
 
 function UndoNotice({ group, open }: PartProps): VNode | null {
-  const reset = latestReset(group.id);
-  if (reset === null) return null;
+  const resets = pastResets(group.id);
+  const reset = resets.at(-1);
+  if (reset === undefined) return null;
+  const verb = reset.isConfirmed ? "reset" : "tried to reset";
   const actions = (
     <>
       <Button icon={Undo2} onClick={() => open({ kind: "undo" })}>
         Undo
       </Button>
-      <Button kind="quiet" icon={X} label="Dismiss" onClick={() => rememberReset(group.id, null)} />
+      <Button kind="quiet" icon={X} label="Dismiss" onClick={() => setPastResets(group.id, [])} />
     </>
   );
   return (
     <Notice action={actions}>
       <p>
-        You reset the offsets of {counted(reset.changes.length, "partition")} at{" "}
+        You {verb} the offsets of {counted(reset.changes.length, "partition")} at{" "}
         <Time atMs={reset.atMs} hasDate={false} />.
+        {!reset.isConfirmed && " The outcome is unknown; check the committed offsets below."}
+        {resets.length > 1 && ` You can also undo ${counted(resets.length - 1, "earlier reset")}.`}
       </p>
     </Notice>
   );
@@ -179,7 +183,6 @@ export function GroupPage({ id }: { id: string }): VNode {
   const [dialog, setDialog] = useState<OpenDialog | null>(null);
   const isGone = loaded.problem?.kind === "not-found";
   const group = isGone ? null : loaded.data;
-  const reset = latestReset(id);
   const handlers = { onClose: () => setDialog(null), onChanged: loaded.reload };
   return (
     <Page
@@ -199,7 +202,7 @@ export function GroupPage({ id }: { id: string }): VNode {
       {group !== null && dialog?.kind === "reset" && (
         <ResetDialog group={group} skipped={dialog.skipped} {...handlers} />
       )}
-      {group !== null && dialog?.kind === "undo" && reset && <UndoDialog group={group} reset={reset} {...handlers} />}
+      {group !== null && dialog?.kind === "undo" && <UndoDialog group={group} {...handlers} />}
       {group !== null && dialog?.kind === "delete" && <DeleteDialog group={group} onClose={handlers.onClose} />}
     </Page>
   );
