@@ -20,6 +20,8 @@ interface OpenOptions {
   readonly path?: string;
   /** Entered into the login form. Without it, the page is opened with a new token. */
   readonly user?: { readonly username: string; readonly password: string };
+  /** Default: UTC. */
+  readonly timezoneId?: string;
 }
 
 export class TestBrowser {
@@ -38,12 +40,12 @@ export class TestBrowser {
   }
 
   /** Loads `address` with an empty browser profile. The page may also request `otherOrigins`. */
-  async visit(address: string, otherOrigins: readonly string[] = []): Promise<Page> {
+  async visit(address: string, otherOrigins: readonly string[] = [], timezoneId = "UTC"): Promise<Page> {
     const context = await this.#browser.newContext({
       viewport: WIDE,
       // Test servers have their own CAs.
       ignoreHTTPSErrors: otherOrigins.length > 0,
-      timezoneId: "UTC",
+      timezoneId,
       reducedMotion: "reduce",
       permissions: ["clipboard-read", "clipboard-write"],
     });
@@ -62,9 +64,9 @@ export class TestBrowser {
   }
 
   /** Opens a page of a console, and logs in. */
-  async open(running: RunningConsole, { path: below = "", user }: OpenOptions = {}): Promise<Page> {
+  async open(running: RunningConsole, { path: below = "", user, timezoneId }: OpenOptions = {}): Promise<Page> {
     const token = user === undefined ? new URL(running.newAddress()).hash : "";
-    const page = await this.visit(running.url + below + token);
+    const page = await this.visit(running.url + below + token, [], timezoneId);
     if (user !== undefined) {
       await page.getByLabel("Username").fill(user.username);
       await page.getByLabel("Password", { exact: true }).fill(user.password);
