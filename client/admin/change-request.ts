@@ -10,6 +10,10 @@ const IN_DOUBT = "an earlier attempt of this request may have succeeded, so chec
 
 const withDoubt = (message: string): string => `${message.replace(/\.$/, "")} (${IN_DOUBT})`;
 
+/** The error of a request that an earlier attempt may have applied. */
+export const inDoubt = (error: TidemarkError): TidemarkError =>
+  new TidemarkError(error.code, withDoubt(error.message), { cause: error });
+
 /** Whether the error says that its change may have been applied. */
 export const isInDoubt = (error: unknown): boolean => isTidemarkError(error) && error.message.includes(IN_DOUBT);
 
@@ -55,7 +59,7 @@ export class ChangeRequest<Q extends Shape> {
       const judge = this.isRetried ? verdicts[kafkaErrorIn(error)?.errorName ?? ""] : undefined;
       const verdict = isUnanswered(error) ? "unknown" : ((await judge?.()) ?? "conflict");
       if (verdict === "conflict") throw error;
-      if (verdict === "unknown") throw new TidemarkError(error.code, withDoubt(error.message), { cause: error });
+      if (verdict === "unknown") throw inDoubt(error);
     }
   }
 }

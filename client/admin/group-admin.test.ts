@@ -1,14 +1,17 @@
 import { expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
+import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
 import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
 import { describeGroups } from "#protocol/apis/15-describe-groups.ts";
 import { deleteGroups } from "#protocol/apis/42-delete-groups.ts";
+import { alterShareGroupOffsets } from "#protocol/apis/91-alter-share-group-offsets.ts";
 import { directDial } from "../network/dial.ts";
 import { ScriptedBroker } from "../testing/scripted-broker.ts";
 import { AdminClient } from "./admin-client.ts";
+import { isInDoubt } from "./change-request.ts";
 import { GroupAdmin } from "./group-admin.ts";
 
-const { COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED, GROUP_ID_NOT_FOUND } = kafkaErrors;
+const { COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED, GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP } = kafkaErrors;
 
 /** DescribeGroups returns `described`, and each DeleteGroups returns the next of `errorCodes`. */
 async function deleteGroup(
@@ -40,3 +43,36 @@ test("a retried deletion of a group that never existed fails", async () => {
 test("a user who may not describe a group can still delete it", async () => {
   await expect(deleteGroup({ errorCode: GROUP_AUTHORIZATION_FAILED }, [0])).resolves.toBeUndefined();
 });
+
+test("the rejection of a retried deletion is in doubt", async () => {
+  expect(await deleteGroup({}, [COORDINATOR_NOT_AVAILABLE, NON_EMPTY_GROUP]).catch(isInDoubt)).toBe(true);
+});
+
+test.each(["classic", "share"] as const)(
+  "a %s group's rejected commit is in doubt only after a retry",
+  async (kind) => {
+    const broker = await ScriptedBroker.started();
+    const errorCodes = [NON_EMPTY_GROUP, COORDINATOR_NOT_AVAILABLE, NON_EMPTY_GROUP];
+    const partitions = () => [{ partitionIndex: 0, errorCode: errorCodes.shift()! }];
+    broker
+      .on(
+        findCoordinator,
+        () => ({ errorCode: 0, nodeId: 0, host: "127.0.0.1", port: broker.port, coordinators: [] }),
+        0,
+      )
+      .on(offsetCommit, () => ({ topics: [{ name: "t", partitions: partitions() }] }), 2)
+      .on(alterShareGroupOffsets, () => ({ throttleTimeMs: 0, errorCode: errorCodes.shift()!, responses: [] }));
+    const client = new AdminClient({
+      brokers: [broker.address],
+      name: "c",
+      dial: directDial,
+      security: {},
+      close() {},
+    });
+    const commit = () => new GroupAdmin(client).commit("g", kind, []).catch(isInDoubt);
+    const doubts = [await commit(), await commit()];
+    client.close();
+    broker.close();
+    expect(doubts).toEqual([false, true]);
+  },
+);

@@ -11,7 +11,7 @@ import { describeShareGroupOffsets } from "#protocol/apis/90-describe-share-grou
 import { alterShareGroupOffsets } from "#protocol/apis/91-alter-share-group-offsets.ts";
 import { deleteShareGroupOffsets } from "#protocol/apis/92-delete-share-group-offsets.ts";
 import type { AdminClient, Explain } from "./admin-client.ts";
-import { ChangeRequest } from "./change-request.ts";
+import { ChangeRequest, inDoubt } from "./change-request.ts";
 import { denialText, KafkaError, kafkaErrorIn, throwIfError } from "../errors.ts";
 import type { KafkaClient } from "../kafka-client.ts";
 import type { Address } from "../network/dial.ts";
@@ -232,8 +232,20 @@ export class GroupAdmin {
     return new Map([...ends].map(([key, end]) => [key, (found.get(key) ?? -1n) < 0n ? end : found.get(key)!]));
   }
 
+  /** The failure of a retry says that an earlier attempt may have committed the offsets. */
   async commit(id: string, kind: GroupKind, offsets: readonly Committed[]): Promise<void> {
-    if (kind === "share") return this.#moveSharing(id, offsets);
+    let attempts = 0;
+    const onAttempt = (): void => void attempts++;
+    try {
+      await (kind === "share"
+        ? this.#moveSharing(id, offsets, onAttempt)
+        : this.#moveConsumers(id, offsets, onAttempt));
+    } catch (error) {
+      throw attempts > 1 && isTidemarkError(error) ? inDoubt(error) : error;
+    }
+  }
+
+  async #moveConsumers(id: string, offsets: readonly Committed[], onAttempt: () => void): Promise<void> {
     const committer = { groupId: id, generationId: -1, memberId: "" };
     // With the current leader epoch, the group's consumers detect a later truncation below these offsets.
     const ends = new Map((await this.#client.listOffsets(offsets, LATEST)).map((end) => [topicPartitionKey(end), end]));
@@ -241,15 +253,20 @@ export class GroupAdmin {
       ...one,
       leaderEpoch: ends.get(topicPartitionKey(one))?.leaderEpoch ?? -1,
     }));
-    await this.#withCoordinator(id, (coordinator) => commitOffsets(coordinator, committer, commits), explained(id));
+    const attempt = (coordinator: Connection): Promise<void> => {
+      onAttempt();
+      return commitOffsets(coordinator, committer, commits);
+    };
+    await this.#withCoordinator(id, attempt, explained(id));
   }
 
-  async #moveSharing(id: string, offsets: readonly Committed[]): Promise<void> {
+  async #moveSharing(id: string, offsets: readonly Committed[], onAttempt: () => void): Promise<void> {
     const topics = [...byTopic(offsets)].map(([topicName, ofTopic]) => ({
       topicName,
       partitions: ofTopic.map(({ partition, offset }) => ({ partitionIndex: partition, startOffset: int64Of(offset) })),
     }));
     const { errorCode } = await this.#atCoordinator(id, async (coordinator) => {
+      onAttempt();
       const response = await coordinator.send(alterShareGroupOffsets, { groupId: id, topics });
       const parts = [response, ...response.responses.flatMap(({ partitions }) => partitions)];
       return parts.find((part) => part.errorCode !== 0) ?? response;
@@ -295,7 +312,9 @@ export class GroupAdmin {
         if (!existed || attempts === 1 || kafkaErrorIn(error)?.errorName !== "GROUP_ID_NOT_FOUND") throw error;
       }
     };
-    await this.#withCoordinator(id, attempt, explained(id));
+    await this.#withCoordinator(id, attempt, explained(id)).catch((error: unknown) => {
+      throw existed && attempts > 1 && isTidemarkError(error) ? inDoubt(error) : error;
+    });
   }
 
   /** False if the group cannot be described: a user may be authorized to delete it, but not to describe it. */
