@@ -1,5 +1,6 @@
 import { type DenialAdvice, denialAdvice, filterFor, type NeededAcl } from "#contract/denial-advice.ts";
 import { visibleAcls } from "../../client/admin/acl-requests.ts";
+import { isInDoubt } from "../../client/admin/change-request.ts";
 import { deniedResourceOf, kafkaErrorIn } from "../../client/errors.ts";
 import { hasExactPrincipal } from "../../client/security.ts";
 import { missingAcl } from "../api/missing-acl.ts";
@@ -30,6 +31,6 @@ export async function needing<T>(viewer: Viewer, acls: readonly NeededAcl[], req
   } catch (error) {
     const resource = deniedResourceOf(kafkaErrorIn(error)?.errorName ?? "");
     const acl = acls.find((one) => one.resource === resource);
-    throw acl === undefined ? error : denied(viewer, acl);
+    throw acl === undefined || isInDoubt(error) ? error : denied(viewer, acl);
   }
 }

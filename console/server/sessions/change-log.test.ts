@@ -1,12 +1,14 @@
 import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { TidemarkError } from "#base/errors.ts";
-import { ChangeRequest } from "../../../client/admin/change-request.ts";
+import { ChangeRequest, inDoubt } from "../../../client/admin/change-request.ts";
 import { KafkaError } from "../../../client/errors.ts";
 import { CHANGE_HEADER } from "../../api/changes.ts";
 import { ProblemError } from "../../api/problem.ts";
+import { needing } from "../authorization.ts";
+import type { Viewer } from "../route.ts";
 import { TestConsoles, testRoute } from "../testing/test-consoles.ts";
-import { ChangeLog, CHANGES_MAX } from "./change-log.ts";
+import { ChangeLog, CHANGES_MAX, OUTCOME_BYTES_MAX, OUTCOME_RETENTION_MS } from "./change-log.ts";
 
 let consoles: TestConsoles;
 beforeEach(() => {
@@ -29,10 +31,20 @@ test("a change runs once for each id, and not at all after it was reported as mi
 });
 
 test("the outcome of a forgotten change is unknown", async () => {
-  const log = new ChangeLog();
+  const log = new ChangeLog(consoles.clock);
   for (let id = 0; id <= CHANGES_MAX; id++) await log.once(String(id), async () => ({ output: id }));
   expect(await log.outcomeOf("1")).toEqual({ output: 1 });
   expect(await log.outcomeOf("0")).toMatchObject({ problem: { kind: "unknown-outcome" } });
+});
+
+test("an old or large outcome is dropped, and its change does not run again", async () => {
+  const log = new ChangeLog(consoles.clock);
+  const [unknown, large] = [{ problem: { kind: "unknown-outcome" } }, { output: "x".repeat(OUTCOME_BYTES_MAX) }];
+  await log.once("old", async () => ({ output: "password" }));
+  expect(await log.once("large", async () => large)).toEqual(large);
+  expect(await log.outcomeOf("large")).toMatchObject(unknown);
+  await consoles.clock.advance(OUTCOME_RETENTION_MS);
+  expect(await log.once("old", async () => ({ output: "again" }))).toMatchObject(unknown);
 });
 
 async function rejectedRetry(): Promise<void> {
@@ -44,10 +56,17 @@ async function rejectedRetry(): Promise<void> {
 
 const failing = (error: Error) => (): Promise<void> => Promise.reject(error);
 
+function deniedRetry(): Promise<void> {
+  const denial = inDoubt(refused(kafkaErrors.GROUP_AUTHORIZATION_FAILED));
+  const viewer = { principal: "User:a", console: { options: { commandOptions: [] } } } as unknown as Viewer;
+  return needing(viewer, [{ operation: "READ", resource: "group", name: "g" }], failing(denial));
+}
+
 test.each([
   ["a broker that does not respond", "unknown-outcome", failing(new TidemarkError("PEER_UNREACHABLE", "no"))],
   ["a timeout on the broker", "unknown-outcome", failing(refused(kafkaErrors.REQUEST_TIMED_OUT))],
   ["a rejection that the first attempt may have caused", "unknown-outcome", rejectedRetry],
+  ["the denial of a retry", "unknown-outcome", deniedRetry],
   ["a bug", "unknown-outcome", failing(new TypeError("no"))],
   ["a rejection", "invalid", failing(refused(kafkaErrors.INVALID_CONFIG))],
   ["a failure before sending", "unavailable", failing(new ProblemError({ kind: "unavailable", message: "no" }))],

@@ -53,7 +53,7 @@ export class Session {
   readonly id = newSecret();
   readonly secret = newSecret();
   readonly viewer: Viewer;
-  readonly changes = new ChangeLog();
+  readonly changes: ChangeLog;
   touchedAtMs = 0;
   readonly #options: SessionOptions;
   readonly #requests = { call: new Set<AbortController>(), stream: new Set<AbortController>() };
@@ -64,6 +64,7 @@ export class Session {
   constructor(options: SessionOptions) {
     const { expiresAtMs, renewal } = options;
     this.viewer = options.viewer;
+    this.changes = new ChangeLog(options.clock);
     this.#options = options;
     if (expiresAtMs !== null) this.expireAt(expiresAtMs);
     this.touch();
@@ -115,6 +116,7 @@ export class Session {
     this.#idle?.cancel();
     this.#expiry?.cancel();
     this.#options.renewal?.stop();
+    this.changes.close();
     const error = new ProblemError({ kind: "no-session", message: reason });
     for (const controller of [...this.#requests.call, ...this.#requests.stream]) controller.abort(error);
     this.#options.onEnd(reason);
