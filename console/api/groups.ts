@@ -121,7 +121,8 @@ export interface OffsetChange extends Place {
 export interface PreviewedChange extends OffsetChange {
   /** About how many records are skipped or, if negative, repeated. Null without a committed offset. */
   readonly skippedRecords: number | null;
-  readonly lagRecords: number;
+  /** From `to` to the end offset. This is not the lag, which ends at the last record. */
+  readonly offsetsToEnd: number;
 }
 
 export interface ResetPreview {

@@ -17,7 +17,7 @@ const change = (skippedRecords: number | null): PreviewedChange => {
     from: skippedRecords === null ? null : "5",
     to: "9",
     skippedRecords,
-    lagRecords: 0,
+    offsetsToEnd: 0,
   };
 };
 

@@ -43,7 +43,7 @@ export function previewedChange({
     from: committed?.toString() ?? null,
     to: offset.toString(),
     skippedRecords: position === null ? null : Number(offset - position),
-    lagRecords: Number(end - offset),
+    offsetsToEnd: Number(end - offset),
   };
 }
 

@@ -32,7 +32,7 @@ function effectText({ skippedRecords }: PreviewedChange): string {
 export const PREVIEW_COLUMNS: readonly Column<PreviewedChange>[] = [
   ...CHANGE_COLUMNS,
   { label: "Effect", cell: effectText, isNumeric: true, widthRem: 10 },
-  { label: "New lag", cell: ({ lagRecords }) => <Count value={lagRecords} />, isNumeric: true, widthRem: 6 },
+  { label: "Offsets to end", cell: (row) => <Count value={row.offsetsToEnd} />, isNumeric: true, widthRem: 8 },
 ];
 
 function useIsNarrow(): boolean {
