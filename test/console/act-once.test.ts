@@ -172,6 +172,8 @@ test("a time has the UTC offset of its own date", async () => {
     ["2026-01-15T12:00", "UTC+1", "2026-01-15T11:00"],
     // Clocks skip this hour.
     ["2026-03-29T02:30", "UTC+1", "2026-03-29T01:30"],
+    // Clocks repeat this hour.
+    ["2026-10-25T02:30", "UTC+2", "2026-10-25T00:30"],
   ] as const) {
     await page.locator("[type=datetime-local]").fill(time);
     await expectText(page, `--to=${utc}`);
