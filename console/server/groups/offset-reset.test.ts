@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { previewedChange, whyStale } from "./offset-reset.ts";
+import { previewedChange, remainingChanges, whyStale } from "./offset-reset.ts";
 
 const PLACE = { topic: "orders", partition: 0 };
 const LOG = { beginning: 10n, end: 100n };
@@ -28,4 +28,11 @@ test("changes are stale after a commit, after retention, and without their parti
   );
   expect(whyStale([{ ...change, to: "9" }], { ...current, isUndo: true })).toBeNull();
   expect(whyStale([change, { ...change, partition: 1 }], current)).toBe("partition orders-1 no longer exists");
+});
+
+test("an undo that failed after it had removed an added offset continues with the other partitions", () => {
+  const restored = { ...PLACE, from: "40", to: "10" };
+  const removed = { topic: "orders", partition: 1, from: "7", to: null };
+  expect(remainingChanges([restored, removed], new Map([["orders/0", 40n]]))).toEqual([restored]);
+  expect(remainingChanges([restored, removed], new Map([["orders/0", 10n]]))).toEqual([]);
 });

@@ -90,6 +90,13 @@ interface Current {
   readonly isUndo: boolean;
 }
 
+const offsetTextOf = (place: TopicPartition, committed: Current["committed"]): string | null =>
+  committed.get(topicPartitionKey(place))?.toString() ?? null;
+
+/** Without those that an earlier request has applied before it failed, or before its response was lost. */
+export const remainingChanges = (changes: readonly OffsetChange[], committed: Current["committed"]): OffsetChange[] =>
+  changes.filter((change) => change.from === change.to || offsetTextOf(change, committed) !== change.to);
+
 /** Why the changes no longer do what was shown; null if they still do. */
 export function whyStale(changes: readonly OffsetChange[], { committed, bounds, isUndo }: Current): string | null {
   for (const change of changes) {
@@ -97,7 +104,7 @@ export function whyStale(changes: readonly OffsetChange[], { committed, bounds, 
     const name = `${change.topic}-${change.partition}`;
     const log = bounds.get(topicPartitionKey(change));
     if (log === undefined) return `partition ${name} no longer exists`;
-    const now = committed.get(topicPartitionKey(change))?.toString() ?? null;
+    const now = offsetTextOf(change, committed);
     if (now !== from) return `the committed offset of ${name} has changed from ${from ?? "none"} to ${now ?? "none"}`;
     if (!isUndo && to !== null && (BigInt(to) < log.beginning || BigInt(to) > log.end)) {
       return `offset ${to} is no longer in ${name}, which now has offsets ${log.beginning} to ${log.end}`;
@@ -121,23 +128,27 @@ export async function applyReset(
   const bounds = await groups.bounds(changes);
   const offsets = await groups.committed(id, kind);
   const committed = new Map(offsets.map((one) => [topicPartitionKey(one), one.offset]));
-  const reason = whyStale(changes, { committed, bounds, isUndo });
-  if (reason !== null) {
-    // An earlier request, whose outcome was unknown, may have committed these offsets.
-    const isApplied = changes.every((one) => (committed.get(topicPartitionKey(one))?.toString() ?? null) === one.to);
-    return isApplied ? { kind: "applied" } : { kind: "stale", reason };
-  }
-  const deleted = changes.filter(({ to }) => to === null);
+  const remaining = remainingChanges(changes, committed);
+  const reason = whyStale(remaining, { committed, bounds, isUndo });
+  if (reason !== null) return { kind: "stale", reason };
+  const deleted = remaining.filter(({ to }) => to === null);
   if (kind === "share" && keepsOffsetsBeside(deleted, offsets)) {
     return { kind: "stale", reason: "the share group now has offsets for other partitions of the same topic" };
   }
-  const commits = changes.flatMap(({ topic, partition, to }) =>
+  const commits = remaining.flatMap(({ topic, partition, to }) =>
     to === null ? [] : [{ topic, partition, offset: BigInt(to) }],
   );
   const withAcl = (operation: string, request: () => Promise<void>): Promise<void> =>
     needing(viewer, [{ operation, resource: "group", name: id }], request);
   if (deleted.length > 0) await withAcl("DELETE", () => groups.deleteOffsets(id, kind, deleted));
-  if (commits.length > 0) await withAcl("READ", () => groups.commit(id, kind, commits));
-  inspector.forget(id);
+  try {
+    if (commits.length > 0) await withAcl("READ", () => groups.commit(id, kind, commits));
+  } catch (error) {
+    if (deleted.length === 0 || !Error.isError(error)) throw error;
+    const message = `the added offsets were removed, but restoring the others failed: ${error.message}`;
+    throw new ProblemError({ kind: "unknown-outcome", message });
+  } finally {
+    inspector.forget(id);
+  }
   return { kind: "applied" };
 }
