@@ -183,6 +183,16 @@ export const corrected: readonly Corrected[] = [
     test: "broker/dead-letters/dead-letter-writer.test.ts",
   },
   {
+    title: "`records copy` does not replay a dead letter that has lost its contents",
+    reason: "The source topic got an empty record in place of the original.",
+    test: "cli/records/copy.test.ts",
+  },
+  {
+    title: "Lag ends at a partition's last record",
+    reason: "A group that had caught up showed a lag, and the metric hid a group that waited for a transaction.",
+    test: "test/console/lag.test.ts",
+  },
+  {
     title: "A mirror copies `flush.messages=1`",
     reason: "A promoted copy of a synced topic acknowledged records before it had synced them.",
     test: "controller/mirroring.test.ts",
