@@ -235,7 +235,7 @@ export class GroupAdmin {
   /** The failure of a retry says that an earlier attempt may have committed the offsets. */
   async commit(id: string, kind: GroupKind, offsets: readonly Committed[]): Promise<void> {
     let attempts = 0;
-    const onAttempt = (): void => void attempts++;
+    const onAttempt = (): number => attempts++;
     try {
       await (kind === "share"
         ? this.#moveSharing(id, offsets, onAttempt)
