@@ -192,6 +192,10 @@ chaos: setup ## Run histories with damage, network partitions and power loss (MI
 chaos-wal: setup ## Test power losses and damage with a write-ahead log (S=damage, SEED=n; needs Go)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/wal/main.ts $(GIVEN_SEED) $(S)
 
+.PHONY: power-cuts
+power-cuts: setup ## Cut the power of real ext4 volumes under default settings (S=1, SEED=n, ARGS="--cuts 5"; needs root and Go)
+	@unshare --mount $(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/power-cuts/main.ts $(GIVEN_SEED) $(ARGS) $(S)
+
 .PHONY: degraded
 degraded: setup ## Check that service returns while a broker or node is degraded (S="disk-2s flaps"; ARGS=--kafka)
 	@$(NODE) test/chaos/degraded/main.ts $(ARGS) $(S)

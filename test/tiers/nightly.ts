@@ -79,6 +79,7 @@ const seededParts = (SEED: number): readonly Suite[] => [
       { target: "chaos", label: "unsynced", variables: { SEED, UNSYNCED: 1 } },
       { target: "chaos", label: "object store", variables: { SEED, STORE: 1 } },
       { target: "chaos-wal", variables: { SEED } },
+      { target: "power-cuts", variables: { SEED } },
       { target: "test", label: "Garage", variables: { T: "test/object-store", TIDEMARK_TEST_STORE: "garage" } },
       { target: "conformance-outage" },
       { target: "client-state" },

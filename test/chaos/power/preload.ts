@@ -8,6 +8,7 @@ import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import os from "node:os";
 import { isMainThread } from "node:worker_threads";
+import "./boot-id.ts";
 import { type DiskEvent, fileIdOf, lineOf, PROCESS_START, packed } from "./disk-journal.ts";
 import { MACHINE_VARIABLE, machineFiles } from "./machine.ts";
 
@@ -17,7 +18,6 @@ const KERNEL_RELEASE = "5.4.0";
 const files = machineFiles(process.env[MACHINE_VARIABLE]!);
 const journal = fs.openSync(files.journal, "a");
 const { fdatasync, fsync, ftruncate, ftruncateSync, open, openSync, writeSync, writev, writevSync } = fs;
-const { readFile } = fs.promises;
 
 /** The descriptors that were opened with O_DSYNC, or with O_SYNC, which includes it. */
 const writingThrough = new Set<number>();
@@ -106,10 +106,6 @@ Object.assign(fs, {
     ftruncateSync(descriptor, sizeBytes);
     record(truncation(descriptor, sizeBytes));
   },
-});
-Object.assign(fs.promises, {
-  readFile: (...[file, options]: Parameters<typeof readFile>): ReturnType<typeof readFile> =>
-    readFile(file === "/proc/sys/kernel/random/boot_id" ? files.bootId : file, options),
 });
 Object.assign(os, { release: () => KERNEL_RELEASE });
 syncBuiltinESMExports();
