@@ -4,6 +4,7 @@ import { offsetCommit } from "#protocol/apis/08-offset-commit.ts";
 import { findCoordinator } from "#protocol/apis/10-find-coordinator.ts";
 import { describeGroups } from "#protocol/apis/15-describe-groups.ts";
 import { deleteGroups } from "#protocol/apis/42-delete-groups.ts";
+import { describeShareGroupOffsets } from "#protocol/apis/90-describe-share-group-offsets.ts";
 import { alterShareGroupOffsets } from "#protocol/apis/91-alter-share-group-offsets.ts";
 import { directDial } from "../network/dial.ts";
 import { ScriptedBroker } from "../testing/scripted-broker.ts";
@@ -76,3 +77,21 @@ test.each(["classic", "share"] as const)(
     expect(doubts).toEqual([false, true]);
   },
 );
+
+test("a share group's offset that cannot be read fails only the resets of its topic", async () => {
+  const broker = await ScriptedBroker.started();
+  const partition = { partitionIndex: 0, startOffset: -1, leaderEpoch: -1, lag: -1, errorMessage: null };
+  const partitions = [{ ...partition, errorCode: COORDINATOR_NOT_AVAILABLE }];
+  const topics = [{ topicName: "t", topicId: "00".repeat(16), partitions }];
+  const group = { groupId: "g", topics, errorCode: 0, errorMessage: null };
+  broker
+    .on(findCoordinator, () => ({ errorCode: 0, nodeId: 0, host: "127.0.0.1", port: broker.port, coordinators: [] }), 0)
+    .on(describeShareGroupOffsets, () => ({ throttleTimeMs: 0, groups: [group] }));
+  const client = new AdminClient({ brokers: [broker.address], name: "c", dial: directDial, security: {}, close() {} });
+  const read = (topic: string) =>
+    new GroupAdmin(client).committed("g", "share", [{ topic, partition: 0 }]).catch(String);
+  const results = [await read("t"), await read("other")];
+  client.close();
+  broker.close();
+  expect(results).toEqual([expect.stringContaining("cannot read the offset of group g in t-0"), []]);
+});

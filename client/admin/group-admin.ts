@@ -178,9 +178,20 @@ export class GroupAdmin {
     });
   }
 
-  /** A group's committed offsets. For a share group, the start offsets of its share partitions. */
-  async committed(id: string, kind: GroupKind): Promise<GroupOffset[]> {
-    return (await this.positions(id, kind)).offsets;
+  /**
+   * A group's committed offsets. For a share group, the start offsets of its share partitions.
+   * @throws TidemarkError if an offset in a topic of `needed` cannot be read, which a reset would take for none.
+   */
+  async committed(id: string, kind: GroupKind, needed: readonly TopicPartition[] = []): Promise<GroupOffset[]> {
+    const { offsets, unknown } = await this.positions(id, kind);
+    const topics = byTopic(needed);
+    const unread = unknown.find(({ topic }) => topics.has(topic));
+    if (unread === undefined) return offsets;
+    const { topic, partition, cause } = unread;
+    throw new TidemarkError(
+      "REFUSED",
+      `cannot read the offset of group ${id} in ${topic}-${partition}: ${cause}; retry`,
+    );
   }
 
   async positions(id: string, kind: GroupKind): Promise<GroupPositions> {

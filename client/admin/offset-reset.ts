@@ -79,7 +79,8 @@ interface Reset {
 
 /** The offsets that a reset would commit. Changes nothing. */
 export async function planReset(admin: GroupAdmin, { id, kind, places, target }: Reset): Promise<PlannedOffset[]> {
-  const before = new Map((await admin.committed(id, kind)).map((one) => [topicPartitionKey(one), one.offset]));
+  const offsets = await admin.committed(id, kind, places);
+  const before = new Map(offsets.map((one) => [topicPartitionKey(one), one.offset]));
   const bounds = await admin.bounds(places);
   const atTime = target.kind === "time" ? await admin.at(places, target.timestampMs) : new Map<string, bigint>();
   return places.map((place) => {

@@ -71,7 +71,7 @@ export async function previewReset(viewer: Viewer, input: InputOf<"groups.previe
   let whyNoUndo: string | null = null;
   if (added.length > 0 && !allows(authorizedOperations, "DELETE")) {
     whyNoUndo = "removing a first offset needs an ACL that allows DELETE on the group";
-  } else if (kind === "share" && keepsOffsetsBeside(added, await inspector.groups.committed(id, kind))) {
+  } else if (kind === "share" && keepsOffsetsBeside(added, await inspector.groups.committed(id, kind, added))) {
     whyNoUndo = "a share group cannot lose the offset of a single partition";
   }
   return { changes: planned.map(previewedChange), whyNoUndo };
@@ -126,7 +126,7 @@ export async function applyReset(
   const unreadable = hidden[0] ?? [...topics].find(([, { mayRead }]) => !mayRead)?.[0];
   if (unreadable !== undefined) throw denied(viewer, { operation: "READ", resource: "topic", name: unreadable });
   const bounds = await groups.bounds(changes);
-  const offsets = await groups.committed(id, kind);
+  const offsets = await groups.committed(id, kind, changes);
   const committed = new Map(offsets.map((one) => [topicPartitionKey(one), one.offset]));
   const remaining = remainingChanges(changes, committed);
   const reason = whyStale(remaining, { committed, bounds, isUndo });
