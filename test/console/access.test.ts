@@ -141,6 +141,8 @@ test("a cluster-wide setting is added, and a change without an effect says so", 
   const key = "log.cleaner.backoff.ms";
   const page = await browser.open(await site.console(), { path: "brokers/0?tab=cluster" });
   await button(page, "Add a setting").click();
+  await field(page, "Key").fill("log.cleanup.policy");
+  expect(await button(page.getByRole("dialog"), "Save").isDisabled()).toBe(true);
   await field(page, "Key").fill(key);
   await field(page, "Value").fill("20s");
   await expectText(page, `tidemark configs set ${key}=20000`);

@@ -92,6 +92,8 @@ export function SettingDialog(props: SettingDialogProps): VNode {
     onClose();
     showDone(doneText(outcome.kind, props));
   };
+  // Enter in the key's field must not set an empty list, such as no cleanup policy.
+  const lacksValue = value === "" && (setting.isSensitive || keyField !== undefined);
   const shown = setting.isSensitive && !isReset ? "VALUE" : value;
   return (
     <FormDialog
@@ -101,7 +103,7 @@ export function SettingDialog(props: SettingDialogProps): VNode {
         problem === undefined && key !== "" ? settingCommand({ resource, key, value: shown }, currentSession()) : null
       }
       isDestructive={warning !== null}
-      canSubmit={consent.isGiven && key !== "" && !(setting.isSensitive && value === "")}
+      canSubmit={consent.isGiven && key !== "" && !lacksValue}
       onSubmit={save}
       onClose={onClose}
     >
