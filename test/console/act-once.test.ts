@@ -148,6 +148,11 @@ test("a record is written once, whatever happens to its request and response", a
   await submitButton(page).click();
   await page.getByRole("link", { name: "Show the newest records in a new tab" }).waitFor();
   expect(await submitButton(page).isDisabled()).toBe(true);
+  await page.keyboard.press("Escape");
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  await button(page, "Produce").click();
+  await expectText(page, "This draft was sent before");
+  expect(await submitButton(page).isDisabled()).toBe(true);
   await page.getByLabel("Allow sending the request again").check();
 
   await intercept(page, "records.produce", 2, (route) => route.fulfill({ status: 504, body: "Gateway Timeout" }));

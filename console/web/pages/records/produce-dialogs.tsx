@@ -9,6 +9,7 @@ import { call } from "../../lib/server.ts";
 import { currentSession } from "../../lib/session.ts";
 import { useCall } from "../../lib/use-call.ts";
 import { Button } from "../../ui/button.tsx";
+import { useConsent } from "../../ui/consent.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { Field, Segmented, SelectField, TextField } from "../../ui/fields.tsx";
 import { Notice } from "../../ui/states.tsx";
@@ -44,6 +45,7 @@ const ENCODINGS = [
   ["schema", "Schema"],
   ["null", "Null"],
 ] as const;
+const SENT_BEFORE = "This draft was sent before, and the outcome is unknown. Look for it among the newest records.";
 const PARTITIONERS = [["", "Not chosen"], ...COPY_PARTITIONERS] as const;
 const SUGGESTED_TOPICS_MAX = 100;
 /** A longer command is impractical to paste. */
@@ -177,7 +179,8 @@ function typedBytes({ isNull, encoding, text, schema, message }: Draft): TypedBy
 
 export function ProduceDialog(props: WriteDialogProps & { topic: string }): VNode {
   const { topic } = props;
-  const { draft, isRestored, edit, discard } = useRecordDraft(topic);
+  const { draft, isRestored, mayBeWritten, send, edit, discard } = useRecordDraft(topic);
+  const consent = useConsent(mayBeWritten ? SENT_BEFORE : null, "Allow sending the request again");
   const { key, value, headers, partition, partitioner } = draft;
   const subjects = useCall("records.subjects", { topic }).data;
   const record = {
@@ -202,10 +205,10 @@ export function ProduceDialog(props: WriteDialogProps & { topic: string }): VNod
       title={`Produce to ${topic}`}
       submitLabel="Produce"
       command={isShort ? produceCommand(record, currentSession().commandOptions) : null}
-      canSubmit={isPartition(partition)}
+      canSubmit={isPartition(partition) && consent.isGiven}
       extraAction={isRestored && <Button onClick={discard}>Discard draft</Button>}
       onClose={props.onClose}
-      onSubmit={async () => finish({ ...props, onWritten }, topic, await call("records.produce", record))}
+      onSubmit={async () => finish({ ...props, onWritten }, topic, await send(() => call("records.produce", record)))}
     >
       <Fields>
         <BytesField name="Key" draft={key} onChange={editKey} />
@@ -224,6 +227,7 @@ export function ProduceDialog(props: WriteDialogProps & { topic: string }): VNod
           />
         )}
       </Fields>
+      {consent.notice}
     </FormDialog>
   );
 }

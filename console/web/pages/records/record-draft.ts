@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import type { InputOf } from "../../../api/api.ts";
 import type { PartitionerName, TypedBytes } from "../../../api/records.ts";
 import type { SessionInfo } from "../../../api/session.ts";
+import { problemOf } from "../../lib/server.ts";
 import { currentSession } from "../../lib/session.ts";
 
 /** A key or a value. */
@@ -27,6 +28,10 @@ interface DraftState {
   readonly draft: RecordDraft;
   /** Whether the dialog has opened with an earlier draft. */
   readonly isRestored: boolean;
+  /** Whether that draft was sent, and its outcome is still unknown. */
+  readonly mayBeWritten: boolean;
+  /** Runs the request that writes the draft. */
+  readonly send: <T>(request: () => Promise<T>) => Promise<T>;
   readonly edit: (changes: Partial<RecordDraft>) => void;
   readonly discard: () => void;
 }
@@ -40,30 +45,39 @@ const EMPTY: RecordDraft = {
   partitioner: "java",
 };
 
-/** By topic. Records can be confidential, so drafts are only in memory, and the next login does not get them. */
-const draftsBySession = new WeakMap<SessionInfo, Map<string, RecordDraft>>();
+type KeptDraft = Pick<DraftState, "draft" | "mayBeWritten">;
 
-function sessionDrafts(): Map<string, RecordDraft> {
-  const drafts = draftsBySession.get(currentSession()) ?? new Map<string, RecordDraft>();
-  draftsBySession.set(currentSession(), drafts);
-  return drafts;
-}
+const NOTHING_KEPT: KeptDraft = { draft: EMPTY, mayBeWritten: false };
+
+/** By topic. Records can be confidential, so drafts are only in memory, and the next login does not get them. */
+const draftsBySession = new WeakMap<SessionInfo, Map<string, KeptDraft>>();
 
 export function useRecordDraft(topic: string): DraftState {
-  const [state, setState] = useState(() => {
-    const kept = sessionDrafts().get(topic);
-    return { draft: kept ?? EMPTY, isRestored: kept !== undefined };
-  });
+  const drafts = draftsBySession.get(currentSession()) ?? new Map<string, KeptDraft>();
+  draftsBySession.set(currentSession(), drafts);
+  const kept = (): KeptDraft => drafts.get(topic) ?? NOTHING_KEPT;
+  const keep = (changes: Partial<KeptDraft>): void => void drafts.set(topic, { ...kept(), ...changes });
+  const [state, setState] = useState(() => ({ ...kept(), isRestored: drafts.has(topic) }));
   return {
     ...state,
+    async send(request) {
+      const { mayBeWritten } = kept();
+      keep({ mayBeWritten: true });
+      try {
+        return await request();
+      } catch (error) {
+        if (problemOf(error).kind !== "unknown-outcome") keep({ mayBeWritten });
+        throw error;
+      }
+    },
     edit(changes) {
       const draft = { ...state.draft, ...changes };
-      sessionDrafts().set(topic, draft);
+      keep({ draft });
       setState({ ...state, draft });
     },
     discard() {
-      sessionDrafts().delete(topic);
-      setState({ draft: EMPTY, isRestored: false });
+      drafts.delete(topic);
+      setState({ ...NOTHING_KEPT, isRestored: false });
     },
   };
 }
