@@ -1,4 +1,5 @@
 /* Groups and transactions. Offsets and producer ids are decimal text; times are milliseconds since the epoch. */
+import type { PartialSum } from "#base/partial-sum.ts";
 import type { NoInput } from "./no-input.ts";
 import type { GroupState } from "./cluster-state.ts";
 
@@ -86,7 +87,7 @@ export interface GroupDetail extends GroupSummary {
   /** Sorted by topic and partition. Topics that the viewer may not describe are omitted. */
   readonly partitions: readonly GroupPartition[];
   /** The partitions of the group's topics that have no committed offset, and about how many records they hold. */
-  readonly uncommitted: { readonly partitionCount: number; readonly records: number };
+  readonly uncommitted: { readonly partitionCount: number; readonly records: PartialSum };
   /** The partition that shows `cause` best, and the number of partitions to which the cause applies. */
   readonly focus: { readonly partition: GroupPartition; readonly count: number } | null;
   /** The transaction that blocks the partition in focus; null if no coordinator shows it to the viewer. */

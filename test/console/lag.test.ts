@@ -91,6 +91,14 @@ test("the list, the topic, the group's page, the command and the metric agree on
   }
 });
 
+test("the preview of a reset does not count the aborted records that the lag omits", async () => {
+  const page = await browser.open(running, { path: "groups/done" });
+  await page.getByRole("button", { name: "Reset offsets" }).click();
+  await page.getByRole("radio", { name: "Latest" }).check();
+  await page.getByRole("button", { name: "Preview" }).click();
+  await expectText(page, "The group neither repeats nor skips a record.");
+});
+
 test("a group that waits for an open transaction has a lag until the transaction is aborted", async () => {
   const list = await browser.open(running, { path: "groups" });
   const transaction = await producer.transaction();

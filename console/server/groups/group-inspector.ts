@@ -1,3 +1,4 @@
+import { sumOf } from "#base/partial-sum.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
@@ -195,10 +196,10 @@ async function uncommittedOf(
     .flatMap(([topic, { leaders }]) => [...leaders.keys()].map((partition) => ({ topic, partition })))
     .filter((place) => !positioned.has(topicPartitionKey(place)));
   const logs = await partitionLogs(admin, topics, lagQueries(places, []));
-  return {
-    partitionCount: places.length,
-    records: logs.values().reduce((sum, { start, end }) => sum + end - start, 0),
-  };
+  const counts = places
+    .map((place) => logs.get(topicPartitionKey(place)))
+    .map((log) => (log ? log.end - log.start : null));
+  return { partitionCount: places.length, records: sumOf(counts) };
 }
 
 interface Logs {

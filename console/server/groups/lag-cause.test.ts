@@ -32,7 +32,7 @@ function sentenceOf(partitions: readonly GroupPartition[], { trend, ...fields }:
       partitions,
     },
     ...{ blocker: null, unreadableTopic: null, mayReset: true, mayDelete: true, hasStandaloneConsumers: false },
-    uncommitted: { partitionCount: 0, records: 0 },
+    uncommitted: { partitionCount: 0, records: { value: 0, isPartial: false } },
     deadLetterTopic: null,
     ...fields,
   };

@@ -1,4 +1,5 @@
 import type { GroupOffset } from "../../../client/admin/group-admin.ts";
+import { knownBounds } from "../../../client/admin/known-offsets.ts";
 import {
   partitionsToReset,
   type PlannedOffset,
@@ -27,24 +28,29 @@ function resetTargetOf(target: OffsetTarget): ResetTarget {
   return target.kind === "shift" ? { kind: "shift", by: BigInt(target.by) } : target;
 }
 
-export function previewedChange({
-  topic,
-  partition,
-  committed,
-  offset,
-  beginning,
-  end,
-}: PlannedOffset): PreviewedChange {
-  // Deleted records are neither repeated nor skipped.
-  const position = committed === null ? null : committed < beginning ? beginning : committed > end ? end : committed;
+/** @param recordsEnd  The offset after the partition's last record. */
+export function previewedChange(planned: PlannedOffset, recordsEnd = planned.end): PreviewedChange {
+  const { topic, partition, committed, offset, beginning, end } = planned;
+  // Deleted records, and the markers and aborted records that the lag omits, are neither repeated nor skipped.
+  const stored = (at: bigint): number =>
+    Math.max(Number(beginning), Math.min(Number(at), Number(recordsEnd), Number(end)));
   return {
     topic,
     partition,
     from: committed?.toString() ?? null,
     to: offset.toString(),
-    skippedRecords: position === null ? null : Number(offset - position),
+    skippedRecords: committed === null ? null : stored(offset) - stored(committed),
     offsetsToEnd: Number(end - offset),
   };
+}
+
+async function previewedChanges({ admin }: Viewer, planned: readonly PlannedOffset[]): Promise<PreviewedChange[]> {
+  const queries = planned.map(({ topic, partition, beginning }) => ({ topic, partition, from: Number(beginning) }));
+  const logs = await knownBounds(admin, queries);
+  return planned.map((one) => {
+    const bounds = logs.get(topicPartitionKey(one))?.bounds;
+    return previewedChange(one, bounds ? BigInt(bounds.recordsEnd) : one.end);
+  });
 }
 
 export async function previewReset(viewer: Viewer, input: InputOf<"groups.previewReset">): Promise<ResetPreview> {
@@ -74,7 +80,7 @@ export async function previewReset(viewer: Viewer, input: InputOf<"groups.previe
   } else if (kind === "share" && keepsOffsetsBeside(added, await inspector.groups.committed(id, kind, added))) {
     whyNoUndo = "a share group cannot lose the offset of a single partition";
   }
-  return { changes: planned.map(previewedChange), whyNoUndo };
+  return { changes: await previewedChanges(viewer, planned), whyNoUndo };
 }
 
 /** Whether other partitions of the topics of `places` have offsets. A share group can only lose all of a topic's. */

@@ -124,11 +124,14 @@ function UnreadableNotice({ topic }: { topic: string }): VNode {
 }
 
 function UncommittedNotice({ partitionCount, records }: GroupDetail["uncommitted"]): VNode {
+  const { value, isPartial } = records;
+  const omitted =
+    value === null ? "their records" : `${isPartial ? "at least" : "about"} ${counted(value, "record")} there`;
   return (
     <Notice>
       <p>
         The group has no committed offset for {counted(partitionCount, "partition")} of its topics.
-        {records > 0 && ` The lag does not include about ${counted(records, "record")} there.`}
+        {value !== 0 && ` The lag does not include ${omitted}.`}
       </p>
     </Notice>
   );
