@@ -15,6 +15,8 @@ const NOT_ADVICE = /\.test\.ts$|\/testing\/|\/command\.ts$|^cli\/(completion|con
 /** The value of an expression. Users choose names, and a name may look like an option. */
 function valueOf(expression: string): string {
   if (/topic|group|user|owner|name\b|names\[/i.test(expression)) return "-x";
+  if (expression === "partitioner") return "java";
+  if (expression === "resourceOption") return "--topic=-x";
   return expression.includes("level") ? "FULL" : "1";
 }
 

@@ -102,8 +102,8 @@ function remedyFor(acl: NeededAcl, { user, adminOptions }: Circumstances): Pick<
   const principal = group ?? user.principal;
   const inResource = "an administrator can add the Allow to the user's User resource";
   if (principal === null) return { text: `${inResource}, or as an ACL for its principal`, command: null };
-  const option = acl.resource === "cluster" ? "--on-cluster" : `--${acl.resource}=${acl.name}`;
-  const command = shellCommand(["acls", "add", option, ...adminOptions], [principal, spelled(acl.operation)]);
+  const resourceOption = acl.resource === "cluster" ? "--on-cluster" : `--${acl.resource}=${acl.name}`;
+  const command = shellCommand(["acls", "add", resourceOption, ...adminOptions], [principal, spelled(acl.operation)]);
   if (group === undefined) return { text: `${inResource}, if it has one, or run`, command };
   const choice = others.length === 0 ? "" : ` (the user's other groups are ${listed(others, NAMED_GROUPS_MAX)})`;
   return { text: `an administrator can allow every member of ${group}${choice} with`, command };
