@@ -38,7 +38,11 @@ describe("a file", () => {
       4,
     );
     expect(file.sizeBytes).toBe(2504);
-    expect(file.writeNow?.([bytes("YZ"), bytes("!")], 2)).toBe(true);
+    // For a while after a slow write, `writeNow` declines.
+    const now = jest.spyOn(performance, "now").mockReturnValue(1e9);
+    const isTaken = file.writeNow?.([bytes("YZ"), bytes("!")], 2);
+    now.mockRestore();
+    expect(isTaken).toBe(true);
     expect(file.sizeBytes).toBe(2504);
     await file.truncate(6);
     await file.sync();

@@ -88,6 +88,8 @@ test("a power loss reverts the overwrites that no fsync has covered, in whatever
     await file.write(bytes("aaa"), 0);
     await file.sync();
     await file.write(bytes("bbb"), 2);
+    // For a while after a slow write, writeNow declines.
+    performance.now = () => 1e9;
     file.writeNow(bytes("ccc"), 3);
     file.writeNow([...bytes("dd"), ...bytes("dd")], 6);`);
   expect(machine.losePower(() => 0)).toMatchObject([{ revertedBytes: 8, droppedBytes: 2 }]);
