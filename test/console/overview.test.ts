@@ -187,15 +187,19 @@ test("a killed leader shows in the sentence, on the map and on the timeline; dat
 });
 
 test("a dead broker that the controller cannot fence is not reported as healthy", async () => {
-  const page = await browser.open(await site.console());
-  await expectText(page, /writes continue/);
-  site.signal("controller", "SIGSTOP");
+  // Two brokers must remain: one that has neither a controller nor a peer soon disconnects its clients.
+  const whole = await ConsoleSite.start({ brokers: 3, topics: { orders: { partitions: 3 } }, args: ["--no-restart"] });
+  await using cleanup = new AsyncDisposableStack();
+  cleanup.defer(() => whole.dispose());
+  const page = await browser.open(await whole.console());
+  await expectText(page, "All 3 partitions are in sync");
+  whole.signal("controller", "SIGSTOP");
   const leader = await page
     .getByRole("link", { name: /^Broker \d leads/ })
     .first()
     .locator("strong")
     .innerText();
-  site.killBroker(Number(leader.slice(-1)));
+  whole.killBroker(Number(leader.slice(-1)));
   await expectText(page, `${leader.toLowerCase()} does not respond`);
   await expectText(page, "writes may fail until the controller reacts");
 });
