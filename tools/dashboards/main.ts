@@ -25,7 +25,8 @@ const pause = (delayMs: number): Promise<void> => new Promise((resolve) => setTi
 const ABSENT =
   "authorization|controller|certificate|oauth|operator|watch|cluster_(?:protection|roll|backup|newer_backup)";
 /** Metrics that have series only during a fault. */
-const FAULTS = /\btidemark_(?:stalled_resources|broker_demoted|share_waiting_dead_letters)\b/;
+const FAULTS =
+  /\btidemark_(?:stalled_resources|broker_demoted|share_waiting_dead_letters|group_lag_unknown_partitions)\b/;
 const elsewhere = new RegExp(`^(?:tidemark_(?:${ABSENT})_|leader_election_|controller_runtime_|workqueue_)`);
 const beforeOurs = /^[^]*?\b(?=tidemark_(?:authorization|controller|certificate|oauth)_)/;
 
