@@ -29,11 +29,10 @@ function resetTargetOf(target: OffsetTarget): ResetTarget {
 }
 
 /** @param recordsEnd  The offset after the partition's last record. */
-export function previewedChange(planned: PlannedOffset, recordsEnd = planned.end): PreviewedChange {
+export function previewedChange(planned: PlannedOffset, recordsEnd = Number(planned.end)): PreviewedChange {
   const { topic, partition, committed, offset, beginning, end } = planned;
   // Deleted records, and the markers and aborted records that the lag omits, are neither repeated nor skipped.
-  const stored = (at: bigint): number =>
-    Math.max(Number(beginning), Math.min(Number(at), Number(recordsEnd), Number(end)));
+  const stored = (at: bigint): number => Math.max(Number(beginning), Math.min(Number(at), recordsEnd, Number(end)));
   return {
     topic,
     partition,
@@ -47,10 +46,7 @@ export function previewedChange(planned: PlannedOffset, recordsEnd = planned.end
 async function previewedChanges({ admin }: Viewer, planned: readonly PlannedOffset[]): Promise<PreviewedChange[]> {
   const queries = planned.map(({ topic, partition, beginning }) => ({ topic, partition, from: Number(beginning) }));
   const logs = await knownBounds(admin, queries);
-  return planned.map((one) => {
-    const bounds = logs.get(topicPartitionKey(one))?.bounds;
-    return previewedChange(one, bounds ? BigInt(bounds.recordsEnd) : one.end);
-  });
+  return planned.map((one) => previewedChange(one, logs.get(topicPartitionKey(one))?.bounds?.recordsEnd));
 }
 
 export async function previewReset(viewer: Viewer, input: InputOf<"groups.previewReset">): Promise<ResetPreview> {
