@@ -49,7 +49,7 @@ function resourceOf({ topic, broker, group }: ConfigOptions): ConfigResource {
 const optionWords = ({ kind, name }: ConfigResource): string[] => [`--${kind}`, name || "all"];
 const optionOf = (resource: ConfigResource): string => optionWords(resource).join(" ");
 
-/** `tidemark configs show`: what is set, with `--all` what is in force. */
+/** `tidemark configs show`: the keys that are set, or with `--all` every effective value. */
 export async function showConfigs(options: ConfigOptions & { readonly all?: boolean }): Promise<void> {
   endWithReader();
   const resource = resourceOf(options);

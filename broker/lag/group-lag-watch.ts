@@ -15,7 +15,7 @@ const STALE_MS = 30_000;
 const BOUNDS_TIMEOUT_MS = 1000;
 
 /**
- * How far the groups that this broker coordinates are behind. It asks other brokers only when somebody wants to know.
+ * The lag of the groups that this broker coordinates. It queries other brokers only when the lag is requested.
  */
 export class GroupLagWatch {
   readonly #broker: BrokerContext;

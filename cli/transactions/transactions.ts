@@ -90,7 +90,7 @@ const shownHanging = (hanging: readonly OpenTransaction[]) => ({
   ],
 });
 
-/** `tidemark transactions hanging`: those that nobody will end. */
+/** `tidemark transactions hanging`: the open transactions that no coordinator will end. */
 export async function listHanging(options: TransactionOptions & { readonly topic: string[] }): Promise<void> {
   endWithReader();
   const topics = options.topic.length === 0 ? null : options.topic;

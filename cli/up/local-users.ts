@@ -32,8 +32,8 @@ export interface RunningAt {
 }
 
 /**
- * The users that the files name. A password stands in its user's folder: another one that is written there becomes the
- * user's, and one that is deleted is made anew.
+ * The users that the files name. Each password is stored in its user's directory. Editing that file changes the
+ * password, and deleting it generates a new one.
  */
 export class LocalUsers {
   readonly #data: string;

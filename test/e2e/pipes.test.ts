@@ -175,7 +175,7 @@ describe("records through files and pipes", () => {
     expect(await linesOf("consume", "unread", "--group", "unread", "--until-end")).toHaveLength(100);
   });
 
-  test("the brokers' own topic for groups is shown like any other, and read by nobody", async () => {
+  test("the offsets topic is listed and described like any other, but consume rejects it", async () => {
     const topics = JSON.parse(await done(["topics", "list", "--output", "json"])) as { name: string }[];
     expect(topics.map(({ name }) => name)).toEqual(expect.arrayContaining([OFFSETS_TOPIC, "shared"]));
     const shown = JSON.parse(await done(["topics", "show", OFFSETS_TOPIC, "--output", "json"]));

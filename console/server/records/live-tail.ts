@@ -17,7 +17,7 @@ type TailInput = InputOf<"records.tail">;
 /** The tail polls, because a fetch that waits for records would hold up the viewer's searches on that broker. */
 const POLL_MS = 250;
 const METADATA_MS = 5000;
-/** From one broker in one poll. Nobody reads faster. */
+/** From one broker in one poll. A user cannot read more in that time. */
 const ROWS_MAX = 300;
 
 /** Sends new records until the request is aborted. Partitions that fail are retried without a limit. */

@@ -5,7 +5,7 @@ import { missingAcl } from "../../api/missing-acl.ts";
 import type { Problem } from "../../api/problem.ts";
 import type { SessionInfo } from "../../api/session.ts";
 
-/** Null while nobody is logged in. Pages use `currentSession`. */
+/** Null while no user is logged in. Pages use `currentSession`. */
 export const session = signal<SessionInfo | null>(null);
 
 /** The latest session. It outlasts a logout, so that a page that is about to be removed can still render. */

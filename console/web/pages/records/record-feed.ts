@@ -102,7 +102,7 @@ export class RecordFeed {
     this.#updateTail();
   }
 
-  /** While the user reads rows, new ones are held back so that the list does not move. */
+  /** While the feed is paused, it buffers new rows, so that the list does not move as the user reads. */
   setPaused(isPaused: boolean): void {
     this.#isPaused = isPaused;
     if (isPaused || this.live.held.length === 0) return;
