@@ -1,3 +1,5 @@
+import { shortList } from "#base/short-list.ts";
+
 const UNITS = ["B", "kB", "MB", "GB", "TB", "PB"];
 
 /** Bytes for people: "812 B", "1.2 MB". @param bytes  ≥ 0. */
@@ -34,5 +36,4 @@ export const counted = (count: number, noun: string): string => `${count} ${noun
 const NAMES_MAX = 5;
 
 /** The first few names: "a, b, c, d, e and 7 more". */
-export const namesText = (names: readonly string[]): string =>
-  `${names.slice(0, NAMES_MAX).join(", ")}${names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ""}`;
+export const namesText = (names: readonly string[]): string => shortList(names, NAMES_MAX);

@@ -1,3 +1,4 @@
+import { shortList } from "#base/short-list.ts";
 import type { DeletionRisk } from "#contract/record-deletion-risk.ts";
 import type { DeletionCheck } from "./deletion-check.ts";
 
@@ -28,8 +29,7 @@ function recordsText({ key, value }: DeletionRisk, { durationText, bytesText }: 
 }
 
 function topicsText(names: readonly string[]): string {
-  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "";
-  return `${names.length === 1 ? "topic" : "topics"} ${names.slice(0, NAMES_MAX).join(", ")}${more}`;
+  return `${names.length === 1 ? "topic" : "topics"} ${shortList(names, NAMES_MAX)}`;
 }
 
 /** What follows "this change" in a warning: "can delete records older than 1h in topic orders". Null if it is safe. */

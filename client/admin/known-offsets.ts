@@ -1,3 +1,4 @@
+import { shortList } from "#base/short-list.ts";
 import { sleep } from "#base/clock.ts";
 import { listOffsets } from "#protocol/apis/02-list-offsets.ts";
 import { type LagBounds, type LagQuery, readLagBounds } from "#protocol/lag.ts";
@@ -124,6 +125,6 @@ export function unknownOffsetLines(offsets: Iterable<Reported>): string[] {
 
 /** "orders-0, orders-1", and a count in place of many names. */
 export function partitionNames(places: readonly TopicPartition[]): string {
-  const names = places.slice(0, NAMES_MAX).map(({ topic, partition }) => `${topic}-${partition}`);
-  return names.join(", ") + (places.length > NAMES_MAX ? ` and ${places.length - NAMES_MAX} more` : "");
+  const names = places.map(({ topic, partition }) => `${topic}-${partition}`);
+  return shortList(names, NAMES_MAX);
 }

@@ -1,3 +1,4 @@
+import { shortList } from "../base/short-list.ts";
 import { shellCommand } from "../base/shell-command.ts";
 import { resourceText } from "./acl-text.ts";
 import {
@@ -77,18 +78,13 @@ export const filterFor = (denial: Denial): AclFilter => ({
 export const neededText = (acl: NeededAcl): string =>
   `${acl.operation} on ${acl.resource === "cluster" ? "the cluster" : `${acl.resource.replace("-", " ")} ${acl.name}`}`;
 
-function listed(items: readonly string[], countMax: number): string {
-  const omitted = items.length - countMax;
-  return items.slice(0, countMax).join(", ") + (omitted > 0 ? ` and ${omitted} more` : "");
-}
-
 function aclText(acl: AclRow): string {
   const verb = acl.permission === "DENY" ? "Deny" : "Allow";
   const host = acl.host === EVERY_HOST ? "" : ` from ${acl.host}`;
   return `${verb} ${acl.operation} on ${resourceText(acl)} for ${acl.principal}${host}`;
 }
 
-const aclsText = (acls: readonly AclRow[]): string => listed(acls.map(aclText), NAMED_ACLS_MAX);
+const aclsText = (acls: readonly AclRow[]): string => shortList(acls.map(aclText), NAMED_ACLS_MAX);
 
 /** An Allow also grants the operations that it implies. A Deny denies only its own. */
 function covers(acl: AclRow, operation: string | null): boolean {
@@ -105,7 +101,7 @@ function remedyFor(acl: NeededAcl, { user, adminOptions }: Circumstances): Pick<
   const resourceOption = acl.resource === "cluster" ? "--on-cluster" : `--${acl.resource}=${acl.name}`;
   const command = shellCommand(["acls", "add", resourceOption, ...adminOptions], [principal, spelled(acl.operation)]);
   if (group === undefined) return { text: `${inResource}, if it has one, or run`, command };
-  const choice = others.length === 0 ? "" : ` (the user's other groups are ${listed(others, NAMED_GROUPS_MAX)})`;
+  const choice = others.length === 0 ? "" : ` (the user's other groups are ${shortList(others, NAMED_GROUPS_MAX)})`;
   return { text: `an administrator can allow every member of ${group}${choice} with`, command };
 }
 

@@ -1,3 +1,4 @@
+import { shortList } from "../base/short-list.ts";
 import type { PartitionRow } from "./rows.ts";
 import { FULL_FACTOR, MIN_ISR_KEY } from "./size-defaults.ts";
 
@@ -48,7 +49,6 @@ export function clusterAdvice(fragile: readonly FragileTopic[], brokers: number)
     .sort(([a], [b]) => a - b)
     .map(([replicationFactor, topics]) => {
       const names = topics.map(({ topic }) => topic).sort();
-      const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
-      return faultToleranceAdvice(`${names.slice(0, NAMED_MAX).join(", ")}${more}`, { replicationFactor, brokers });
+      return faultToleranceAdvice(shortList(names, NAMED_MAX), { replicationFactor, brokers });
     });
 }
