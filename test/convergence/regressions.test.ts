@@ -355,6 +355,11 @@ test.each<[string, Partial<Setup>, Event[]]>([
     { terminationSeconds: 1 },
     [wait(2.5), replace({ size: "1Gi" }), wait(16.5), replace({ size: "1Mi" })],
   ],
+  [
+    "an edit while a broker restarts, and the cache lacks the StatefulSet's temporary broker",
+    { brokersPerNode: 1, hasSpareNodes: true },
+    [retireNodeOf(1), { kind: "lag", kinds: ["StatefulSet"], seconds: 8 }, wait(0.5), mistypeImage],
+  ],
 ])("the operator converges after %s", async (_, setup, events) => {
   const run = new Run({ setup: { storageClass: "local", nodes: 2, ...setup }, events });
   expect(await run.execute()).toBeNull();

@@ -200,6 +200,8 @@ function actionsOf(
   const isRecreated = storage.isRemade && statefulSet !== null && !isFrozen;
   const isNodeContested = !isFrozen && isPlacingBroker(observed, facts.replacement, context);
   const isTlsOnly = context.hasCertificate && !observed.pods.some((pod) => pod.lacksCertificate);
+  // While new brokers wait, the number of replicas comes from the cache. A stale number would remove running brokers.
+  const ifVersion = context.replicas < scale.replicas ? statefulSet?.metadata.resourceVersion : undefined;
   const actions: Action[] = [
     ...objectActions(context, budget, keptSourcesOf(served, observed)),
     ...outsideServiceActions(withoutEarlyServices(outside, observed), observed.services),
@@ -209,7 +211,9 @@ function actionsOf(
     ...unwantedObjectActions(observed, { served, outside, budget }),
     ...additions,
     // A replacement deletes only the PVC that it has noted, so it would never end after a note from a stale cache.
-    ...(isFrozen ? [] : [{ ...apply(desired), ...(replace.kind === "note" && { needsCurrentClaims: true }) }]),
+    ...(isFrozen
+      ? []
+      : [{ ...apply(desired), ifVersion, ...(replace.kind === "note" && { needsCurrentClaims: true }) }]),
     ...podLabelActions(observed),
     ...retentionActions(observed),
     ...storageActions(observed, storage),

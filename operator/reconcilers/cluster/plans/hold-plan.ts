@@ -168,7 +168,9 @@ export function heldActions(planned: readonly Action[], observed: Held, context:
     (action.object.kind === "PodDisruptionBudget" || (action.object.kind === "Pod" && action.kind === "patch"));
   const isReverted = isTemplateOpened(observed) || (hasTemplateLostStore(observed) && !isPreviousWeaker(observed));
   const restored = isReverted ? withPreviousTemplate(context, observed.statefulSet) : null;
-  return [...(restored === null ? [] : [apply(restored)]), ...planned.filter(isHarmless)];
+  // It copies the number of replicas from the cache, which may be stale.
+  const ifVersion = observed.statefulSet?.metadata.resourceVersion;
+  return [...(restored === null ? [] : [{ ...apply(restored), ifVersion }]), ...planned.filter(isHarmless)];
 }
 
 function isPreviousWeaker({ hold, statefulSet, configMap }: Held): boolean {
