@@ -16,7 +16,7 @@ export const PAUSE_ANNOTATION = "tidemark.dev/pause-reconciliation";
 export const REPLACE_ANNOTATION = "tidemark.dev/replace-broker";
 /** On a Cluster: the nodes whose local volumes are to be replaced, separated by commas. */
 export const RETIRE_ANNOTATION = "tidemark.dev/retire-nodes";
-/** On the PVC of a temporary broker: a hash of the Cluster's settings for which it was created. */
+/** On the PVC of a temporary broker: a hash of the Cluster's settings for which it was created, or `resized`. */
 export const TEMPORARY_ANNOTATION = "tidemark.dev/temporary";
 export const RECOVER_ANNOTATION = "tidemark.dev/recover-metadata";
 /** On a Cluster: resumes retention if the value is `ClusterOverview.pausedTopicsHash`. */

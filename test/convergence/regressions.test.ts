@@ -360,6 +360,17 @@ test.each<[string, Partial<Setup>, Event[]]>([
     { brokersPerNode: 1, hasSpareNodes: true },
     [retireNodeOf(1), { kind: "lag", kinds: ["StatefulSet"], seconds: 8 }, wait(0.5), mistypeImage],
   ],
+  [
+    "a mistyped size that has expanded a temporary broker's volume",
+    { storageClass: "old", nodes: 3 },
+    [
+      { kind: "restrict", restriction: "labelPolicy" },
+      replace({ storageClass: "new" }),
+      wait(4.5),
+      replace({ size: "2Pi" }),
+      revert,
+    ],
+  ],
 ])("the operator converges after %s", async (_, setup, events) => {
   const run = new Run({ setup: { storageClass: "local", nodes: 2, ...setup }, events });
   expect(await run.execute()).toBeNull();

@@ -12,6 +12,7 @@ import { BROKER_LABEL, CLUSTER_LABEL, namesOf } from "../../../specs/naming.ts";
 import type { KeptSources } from "../../../specs/policy-sources.ts";
 import { networkPolicyOf, podMonitorOf, serviceAccountOf } from "../../../specs/policies.ts";
 import { bootstrapServiceOf, headlessServiceOf, httpServiceOf, isExternal } from "../../../specs/services.ts";
+import { resizedMetadataOf } from "../volumes/outdated-volumes.ts";
 import type { MoveRequest } from "../../reassignment-requests.ts";
 import {
   type Action,
@@ -155,7 +156,7 @@ export function resizeActions(cluster: ClusterResource, storage: StoragePlan): A
       kind: "patch",
       key: resizeKey(claim, size),
       object: claimIdentity(cluster, claim),
-      patch: { spec: { resources: { requests: { storage: size } } } },
+      patch: { ...resizedMetadataOf(cluster, claim), spec: { resources: { requests: { storage: size } } } },
       needsCurrentClaims: amount(size) > amount(claim.requested),
       says: storage.growth?.message,
     }),

@@ -1,6 +1,6 @@
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { hashOf } from "../../../specs/hash.ts";
-import { namesOf, ordinalOf, RETIRE_ANNOTATION } from "../../../specs/naming.ts";
+import { namesOf, ordinalOf, RETIRE_ANNOTATION, TEMPORARY_ANNOTATION } from "../../../specs/naming.ts";
 import { limitPerNode } from "../../../specs/scheduling.ts";
 import { maxSizeOf, minSizeOf } from "../../../specs/stateful-set.ts";
 import { resizeKey } from "../actions/actions.ts";
@@ -48,6 +48,15 @@ export const requestOf = (cluster: ClusterResource): string =>
     retiredNodesOf(cluster),
     ...(cluster.spec.storage?.maxSize === undefined ? [] : [maxSizeOf(cluster)]),
   ]);
+
+/**
+ * The part of a resize's patch that detaches a temporary broker's PVC from an earlier request. If the spec returned to
+ * that request, the operator would otherwise blame an admission policy for the size, and keep the PVC.
+ */
+export function resizedMetadataOf(cluster: ClusterResource, { temporaryFor }: Claim): { metadata?: object } {
+  if (temporaryFor === undefined || temporaryFor === requestOf(cluster)) return {};
+  return { metadata: { annotations: { [TEMPORARY_ANNOTATION]: "resized" } } };
+}
 
 /** The PVCs are the only record of which brokers are temporary, because they outlive operator and StatefulSet. */
 export const temporaryClaims = ({ cluster, claims }: Claims): Claim[] =>
