@@ -28,6 +28,19 @@ test("batches of another partition in a misdirected page are damage, although th
   expect(one.log.damage.firstFrom(foreign[0]!.from)!.from).toBeLessThan(foreign[0]!.from);
 });
 
+test.each([1, 21])("repair replaces a misdirected page whose first batch starts at byte -%i", async (bytes) => {
+  const [one, intact, other] = [await logOf("a"), await logOf("a"), await logOf("b")];
+  const { position } = (await other.batches())[15]!;
+  // The bytes before the page match by chance, as the leading zeros of a base offset often do.
+  const foreign = other.disk.contentOf(FIRST)!.subarray(position, position + bytes + PAGE_BYTES);
+  const file = (await one.disk.open(FIRST))!;
+  await file.write([foreign], PAGE_BYTES - bytes);
+  await one.scrub();
+  await one.repairFrom([intact]);
+  expect(one.log.damage.ranges).toEqual([]);
+  expect(await one.values()).toEqual(await intact.values());
+});
+
 test("the batches between a zeroed page and a damaged record in the next page are intact", async () => {
   const one = await logOf("a");
   const after = (await one.batches()).filter(({ position }) => position > PAGE_BYTES);

@@ -18,6 +18,8 @@ const BLOCK_BYTES = 1024 * 1024;
 /** A disk fails reads page by page. */
 export const PAGE_BYTES = 4096;
 const MAGIC_AT = 16;
+/** The CRC covers a batch from here to its end. */
+const CHECKED_FROM = 21;
 
 export type ReadableFile = Pick<DiskFile, "read">;
 
@@ -209,7 +211,10 @@ export async function leavesPage(
   start: Place,
   { sizeBytes }: Pick<Expected, "sizeBytes">,
 ): Promise<boolean> {
-  const pageEnd = start.position - (start.position % PAGE_BYTES) + PAGE_BYTES;
+  // A batch belongs to the page in which its checked bytes start. The previous page can match the bytes before them by
+  // chance: a base offset starts with zeros.
+  const checkedFrom = start.position + CHECKED_FROM;
+  const pageEnd = checkedFrom - (checkedFrom % PAGE_BYTES) + PAGE_BYTES;
   let { position, offset } = start;
   while (position <= pageEnd && position < sizeBytes) {
     const header = await readAt(file, position, BATCH_HEADER_BYTES);
