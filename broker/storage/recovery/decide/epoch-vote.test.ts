@@ -95,3 +95,28 @@ test.each([
   const rules = { canKeep: () => true, wasDamaged: () => false };
   expect(voteOnEpochs([stretch(0, 5, epoch)], evidence, rules).keptCount).toBe(keptCount);
 });
+
+/** Votes on one batch for each of `batchEpochs`. Both files have only epoch 0. */
+function voteOnBatches(batchEpochs: readonly number[]) {
+  const starts = [...batchEpochs.keys()].filter((at) => batchEpochs[at] !== batchEpochs[at - 1]);
+  const stretches = starts.map((from, at) => stretch(from, starts[at + 1] ?? batchEpochs.length, batchEpochs[from]!));
+  const files = { recorded: cacheOf({ 0: 0 }), other: cacheOf({ 0: 0 }), isChecked: true };
+  const { damaged, epochs, keptCount } = voteOnEpochs(
+    stretches,
+    { ...files, known: new LeaderEpochCache(), knownEnd: offset(0), recordedEnd: Infinity, reliableFrom: 0 },
+    { canKeep: () => true, wasDamaged: () => false },
+  );
+  const ranges = damaged.map(({ from, to }) => `${from}-${to}`).join(" ");
+  return { damaged: ranges, latest: epochs.latest, end: stretches[keptCount - 1]?.to };
+}
+
+test.each([
+  ["between", [0, 2, 2, 0, 4, 0], "1-3 4-5"],
+  ["before", [0, 2, 2, 4, 0, 0], "1-4"],
+])("two intact batches contradict two flipped epochs, although another flip lies %s them", (_, epochs, damaged) => {
+  expect(voteOnBatches(epochs)).toEqual({ damaged, latest: 0, end: 6 });
+});
+
+test("scattered flips to the recorded epoch do not contradict more batches of an epoch that was not synced yet", () => {
+  expect(voteOnBatches([0, 2, 2, 0, 2, 2, 0, 2, 2])).toEqual({ damaged: "3-4 6-7", latest: 2, end: 9 });
+});

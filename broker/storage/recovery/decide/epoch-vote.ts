@@ -109,10 +109,9 @@ function judge(
   const isConfirmed = recorded !== null && other?.epochAt(from) === recorded.epochAt(from);
   // Damage rarely changes two batches in the same way. It has if the following batches have the epoch that is recorded
   // for these, and either the epoch falls or the record is undamaged.
-  // A gap may lie between the two, so the following batches are the first with another epoch.
-  const { epoch: following = null, batches: followingCount = 0 } = later.find((one) => one.epoch !== epoch) ?? {};
-  const isRecordResumed = followingCount > 1 && following !== null && following === recorded?.epochAt(from);
-  const isContradicted = isRecordResumed && (following < epoch || isChecked || isConfirmed);
+  const recordedEpoch = recorded?.epochAt(from) ?? null;
+  const isRecordResumed = recordedEpoch !== null && resumes(recordedEpoch, { epoch, batches }, later);
+  const isContradicted = isRecordResumed && (recordedEpoch < epoch || isChecked || isConfirmed);
   // Outdated files usually lack later epochs, not earlier ones. Such batches may belong to another partition.
   if (isConfirmed && from >= reliableFrom && epoch < recorded.epochAt(from)) return "wrong";
   if (batches > 1) return isContradicted ? "wrong" : "right";
@@ -140,6 +139,21 @@ function judge(
   }
   // Nothing bounds the last epoch, and a wrong one would win every log comparison.
   return next === null && recorded !== null ? "wrong" : "doubtful";
+}
+
+/** Whether at least two of the batches after `stretch` return to the epoch that is recorded for it. */
+function resumes(
+  recordedEpoch: LeaderEpoch,
+  stretch: Pick<Stretch, "epoch" | "batches">,
+  later: readonly Stretch[],
+): boolean {
+  // A gap may lie between the two, so the following batches are the first with another epoch.
+  const following = later.find(({ epoch }) => epoch !== stretch.epoch);
+  if (following?.epoch === recordedEpoch && following.batches > 1) return true;
+  // More damage may separate these batches. Scattered batches may also be the damaged ones, so the majority decides.
+  const countOf = (epoch: LeaderEpoch | null): number =>
+    later.reduce((count, one) => count + (one.epoch === epoch ? one.batches : 0), 0);
+  return countOf(recordedEpoch) >= Math.max(2, stretch.batches + countOf(stretch.epoch));
 }
 
 /**
