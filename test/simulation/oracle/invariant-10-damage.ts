@@ -4,7 +4,9 @@ import { touches } from "../world/byte-ranges.ts";
 import { FileNode } from "../world/disk-nodes.ts";
 import { headerOf } from "./damaged-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
+import { batchCandidates, validBatchAt } from "./file-mirror.ts";
 import type { Invariant, ReadBatch } from "./invariant.ts";
+import type { MirroredBatch } from "./mirrored-batch.ts";
 import { GONE } from "./record-names.ts";
 import { isLog, type ReplicaMirror } from "./replica-mirror.ts";
 
@@ -23,11 +25,16 @@ export function damageIsContained(facts: Facts): Invariant {
     },
     mirrorGrew(partition, mirror, fromOffset) {
       if (partition.alteredHeaders.size === 0) return;
-      const copied = mirror.batches
-        .slice(mirror.batchIndexOf(fromOffset))
-        .find((batch) => partition.alteredHeaders.has(headerOf(batch)));
-      if (copied === undefined) return;
-      facts.fail(10, `${partition.name}: broker ${mirror.broker} copied a damaged batch at ${copied.baseOffset}`);
+      for (const batch of mirror.batches.slice(mirror.batchIndexOf(fromOffset))) {
+        const header = headerOf(batch);
+        if (!partition.alteredHeaders.has(header)) continue;
+        if (!isRetryInNewEpoch(partition, batch)) {
+          facts.fail(10, `${partition.name}: broker ${mirror.broker} copied a damaged batch at ${batch.baseOffset}`);
+          return;
+        }
+        partition.alteredHeaders.delete(header);
+        for (const { forged } of partition.damage.values()) forged.delete(header);
+      }
     },
     brokerSaid(broker, message) {
       if (message.type !== "replicaDamage" || (message.ranges.length === 0 && message.failure === undefined)) return;
@@ -41,6 +48,23 @@ export function damageIsContained(facts: Facts): Invariant {
       }
     },
   };
+}
+
+/**
+ * A producer's retry can put a truncated batch at the same offset in a later leader epoch, and a fault may have given
+ * the truncated copy that epoch. The batch is not a copy of the damage if every damaged replica has truncated it.
+ */
+function isRetryInNewEpoch({ row, mirrors, damage }: PartitionFacts, batch: MirroredBatch): boolean {
+  if (row?.leaderEpoch !== batch.leaderEpoch || row.leader < 0) return false;
+  const header = headerOf(batch);
+  const holdsBatch = ({ content }: FileNode): boolean =>
+    [...batchCandidates(content, 0)].some((at) => {
+      const found = validBatchAt(content, at);
+      return found !== null && headerOf(found) === header;
+    });
+  return [...damage].every(
+    ([broker, { forged }]) => !forged.has(header) || !filesOf(mirrors.get(broker)).some(holdsBatch),
+  );
 }
 
 const wasWritten = ({ names, sourceGaps }: PartitionFacts, { leaderEpoch, baseOffset, ids }: ReadBatch): boolean => {
@@ -71,15 +95,21 @@ function noteFailureKnown(mirror: ReplicaMirror | undefined): void {
 
 /** Recovery rebuilds the indexes above the recovery point, so the broker may keep their entries in memory. */
 function isSyncedIndex(mirror: ReplicaMirror | undefined, name: string): boolean {
-  const checkpoint = mirror?.folder.parent?.entries.get("recovery-point-offset-checkpoint");
-  if (mirror === undefined || !name.endsWith("index") || !(checkpoint instanceof FileNode)) return false;
+  if (mirror === undefined || !name.endsWith("index")) return false;
+  const segment = mirror.files.find(({ start }) => start === Number(name.slice(0, 20)));
+  return segment !== undefined && segment.end < recoveryPointOf(mirror);
+}
+
+/** The checkpointed recovery point; 0 if there is none. */
+export function recoveryPointOf(mirror: ReplicaMirror): number {
+  const checkpoint = mirror.folder.parent?.entries.get("recovery-point-offset-checkpoint");
+  if (!(checkpoint instanceof FileNode)) return 0;
   const prefix = `${mirror.folder.name.replace(/-(\d+)$/, " $1")} `;
   const line = Buffer.from(checkpoint.content)
     .toString()
     .split("\n")
     .find((one) => one.startsWith(prefix));
-  const segment = mirror.files.find(({ start }) => start === Number(name.slice(0, 20)));
-  return segment !== undefined && segment.end < Number(line?.slice(prefix.length) ?? 0);
+  return Number(line?.slice(prefix.length) ?? 0);
 }
 
 /** Describes the damage that remains in a partition; null if every replica is intact. */
