@@ -5,6 +5,7 @@ import { headerOf } from "../oracle/damaged-records.ts";
 import type { Facts, PartitionFacts } from "../oracle/facts.ts";
 import { batchCandidates, validBatchAt } from "../oracle/file-mirror.ts";
 import { noteTearLike } from "../oracle/invariant-1-tears.ts";
+import { recoveryPointOf } from "../oracle/invariant-10-damage.ts";
 import type { MirroredBatch } from "../oracle/mirrored-batch.ts";
 import { isLog, isSwap, type ReplicaMirror } from "../oracle/replica-mirror.ts";
 import type { WalEntry } from "../oracle/wal-entries.ts";
@@ -71,6 +72,32 @@ function isUndetectable({ mirror, contentAfter }: ReplicaFault): boolean {
       return other?.baseOffset === baseOffset && other.leaderEpoch === leaderEpoch && other.crc !== crc;
     });
   });
+}
+
+/**
+ * Whether a fault gives two adjacent batches above the recovery point the same false leader epoch, and fewer than two
+ * intact batches follow. Recovery takes them for an epoch that its files have not recorded yet (limit 8).
+ */
+export function forgesEpoch({ alteredHeaders }: PartitionFacts, { mirror, contentAfter }: ReplicaFault): boolean {
+  const file = mirror.files.at(-1)?.file;
+  if (file === undefined || alteredHeaders.size === 0) return false;
+  const after = contentAfter(file) ?? new Uint8Array(0);
+  const batches = [...batchCandidates(after, 0)].flatMap((at) => validBatchAt(after, at) ?? []);
+  const index = batches.findIndex(({ at, crc, leaderEpoch }) => {
+    const before = validBatchAt(file.content, at);
+    return before?.crc === crc && before.leaderEpoch !== leaderEpoch;
+  });
+  const flipped = batches[index];
+  if (flipped === undefined) return false;
+  const isAltered = (batch: MirroredBatch): boolean => alteredHeaders.has(headerOf(batch));
+  const recoveryPoint = recoveryPointOf(mirror);
+  const hasTwin = [batches[index - 1], batches[index + 1]].some(
+    (one) =>
+      one?.leaderEpoch === flipped.leaderEpoch &&
+      isAltered(one) &&
+      Math.min(one.baseOffset, flipped.baseOffset) >= recoveryPoint,
+  );
+  return hasTwin && batches.slice(index + 1).filter((one) => !isAltered(one)).length < 2;
 }
 
 /** Whether an older copy of a partition directory holds only batches that the log holds too, or has deleted. */
@@ -141,7 +168,8 @@ export class FaultModel {
       const { mirror } = fault;
       if ([...mirror.folder.entries.keys()].some(isSwap)) return false;
       if (this.#partitionOf(mirror).isDeleted) continue;
-      if (isUndetectable(fault)) {
+      const isStopped = this.#brokers[mirror.broker]?.isUp === false;
+      if (isUndetectable(fault) || (isStopped && forgesEpoch(this.#partitionOf(mirror), fault))) {
         this.#facts.counters.undetectableFaults++;
         return false;
       }
