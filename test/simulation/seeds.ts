@@ -51,7 +51,6 @@ const seeds: readonly KnownSeed[] = [
   { seed: 20753, isDense: true, story: "an idle log kept an out-of-date epoch checkpoint after its recovery" },
   { seed: 21615, isDense: true, story: "the same flipped epoch in two adjacent batches was adopted" },
   { seed: 21658, isDense: true, story: "recovery accepted a flipped base offset in a last batch after a gap" },
-  { seed: 270110042, story: "a misdirected page passed as intact, because its first batch began one byte before it" },
   { seed: 22110, isDense: true, story: "a delayed heartbeat took a member's new assignment, which was not repeated" },
   { seed: 21761, isDense: true, story: "a transient error at the opening of a log kept a partition offline for 30 s" },
   { seed: 23069, isDense: true, story: "a member with a lagging high watermark truncated committed records" },

@@ -75,7 +75,7 @@ function isUndetectable({ mirror, contentAfter }: ReplicaFault): boolean {
 }
 
 /**
- * Whether a fault gives two adjacent batches above the recovery point the same false leader epoch, and fewer than two
+ * Whether a fault gives two adjacent batches above the recovery point the same, higher leader epoch, and fewer than two
  * intact batches follow. Recovery takes them for an epoch that its files have not recorded yet (limit 8).
  */
 export function forgesEpoch({ alteredHeaders }: PartitionFacts, { mirror, contentAfter }: ReplicaFault): boolean {
@@ -85,7 +85,7 @@ export function forgesEpoch({ alteredHeaders }: PartitionFacts, { mirror, conten
   const batches = [...batchCandidates(after, 0)].flatMap((at) => validBatchAt(after, at) ?? []);
   const index = batches.findIndex(({ at, crc, leaderEpoch }) => {
     const before = validBatchAt(file.content, at);
-    return before?.crc === crc && before.leaderEpoch !== leaderEpoch;
+    return before?.crc === crc && before.leaderEpoch < leaderEpoch;
   });
   const flipped = batches[index];
   if (flipped === undefined) return false;

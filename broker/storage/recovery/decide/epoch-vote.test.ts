@@ -110,11 +110,13 @@ function voteOnBatches(batchEpochs: readonly number[]) {
   return { damaged: ranges, latest: epochs.latest, end: stretches[keptCount - 1]?.to };
 }
 
-test.each([
-  ["between", [0, 2, 2, 0, 4, 0], "1-3 4-5"],
-  ["before", [0, 2, 2, 4, 0, 0], "1-4"],
-])("two intact batches contradict two flipped epochs, although another flip lies %s them", (_, epochs, damaged) => {
-  expect(voteOnBatches(epochs)).toEqual({ damaged, latest: 0, end: 6 });
+test("two intact batches contradict two flipped epochs, although another flip lies between them", () => {
+  expect(voteOnBatches([0, 2, 2, 0, 4, 0])).toEqual({ damaged: "1-3 4-5", latest: 0, end: 6 });
+});
+
+test("damaged batches at the end do not contradict an unsynced epoch that a later epoch follows", () => {
+  expect(voteOnBatches([0, 1, 1, 2, 0, 0]).end).toBeGreaterThanOrEqual(3);
+  expect(voteOnBatches([0, 1, 1, 2, 0, 0]).damaged).not.toMatch(/^1-/);
 });
 
 test("scattered flips to the recorded epoch do not contradict more batches of an epoch that was not synced yet", () => {

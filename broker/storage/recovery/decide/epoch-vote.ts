@@ -149,7 +149,8 @@ function resumes(
 ): boolean {
   // A gap may lie between the two, so the following batches are the first with another epoch.
   const following = later.find(({ epoch }) => epoch !== stretch.epoch);
-  if (following?.epoch === recordedEpoch && following.batches > 1) return true;
+  if (following?.epoch !== recordedEpoch) return false;
+  if (following.batches > 1) return true;
   // More damage may separate these batches. Scattered batches may also be the damaged ones, so the majority decides.
   const countOf = (epoch: LeaderEpoch | null): number =>
     later.reduce((count, one) => count + (one.epoch === epoch ? one.batches : 0), 0);
