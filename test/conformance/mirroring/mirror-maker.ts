@@ -50,6 +50,11 @@ export async function moveBack({ kafka, application, directory, cluster }: Move)
     });
   await untilDrained();
   committed.push(...(await writeTransactions(cluster.kafka, { topic, prefix: "new", size: 10 })));
+  // A commit returns before its marker is written, and the end offset is the last stable offset.
+  await until("the last marker is written", async () => {
+    const [stable] = await topicOffsets(cluster.admin, topic);
+    return Number(stable?.high) > committed.at(-1)!.offset;
+  });
   // Kafka's own consumer commits the offset after the last marker.
   await cluster.commitEnds(topic, DRAINED.groupId);
   await untilDrained();
