@@ -38,7 +38,7 @@ export const REQUESTED_STORAGE_ANNOTATION = "tidemark.dev/requested-storage";
 export const ACCEPTED_CONFIG_ANNOTATION = "tidemark.dev/accepted-config";
 /** On the ConfigMap: the applied listeners, as JSON. They are served until new listeners have addresses. */
 export const ACCEPTED_LISTENERS_ANNOTATION = "tidemark.dev/accepted-listeners";
-/** On the ConfigMap: the HTTP API in force, likewise. */
+/** On the ConfigMap: the applied `spec.http`, as JSON. It is kept as long as the applied listeners. */
 export const ACCEPTED_HTTP_ANNOTATION = "tidemark.dev/accepted-http";
 /** On the ConfigMap: the `spec.restore` that brokers have, as JSON, for when it is removed too early. */
 export const ACCEPTED_RESTORE_ANNOTATION = "tidemark.dev/accepted-restore";
