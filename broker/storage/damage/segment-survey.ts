@@ -2,6 +2,7 @@ import { type LeaderEpoch, NO_EPOCH, type Offset, plusRecords } from "#base/ids.
 import type { DiskFile } from "#ports/disk.ts";
 import { orUnreadable } from "#ports/stored-file.ts";
 import {
+  ATTRIBUTES_AT,
   BATCH_HEADER_BYTES,
   baseOffsetOf,
   hasValidCrc,
@@ -18,8 +19,6 @@ const BLOCK_BYTES = 1024 * 1024;
 /** A disk fails reads page by page. */
 export const PAGE_BYTES = 4096;
 const MAGIC_AT = 16;
-/** The CRC covers a batch from here to its end. */
-const CHECKED_FROM = 21;
 
 export type ReadableFile = Pick<DiskFile, "read">;
 
@@ -213,7 +212,7 @@ export async function leavesPage(
 ): Promise<boolean> {
   // A batch belongs to the page in which its checked bytes start. The previous page can match the bytes before them by
   // chance: a base offset starts with zeros.
-  const checkedFrom = start.position + CHECKED_FROM;
+  const checkedFrom = start.position + ATTRIBUTES_AT;
   const pageEnd = checkedFrom - (checkedFrom % PAGE_BYTES) + PAGE_BYTES;
   let { position, offset } = start;
   while (position <= pageEnd && position < sizeBytes) {

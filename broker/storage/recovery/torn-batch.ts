@@ -1,6 +1,7 @@
 import type { Offset } from "#base/ids.ts";
 import { orUnreadable } from "#ports/stored-file.ts";
 import {
+  ATTRIBUTES_AT,
   BATCH_HEADER_BYTES,
   computeCrc,
   crcOf,
@@ -14,8 +15,6 @@ import { SECTOR_BYTES } from "./lost-write.ts";
 
 const BASE_OFFSET_BYTES = 8;
 const LENGTH_END = 12;
-/** The CRC ends here, and covers the rest of the batch. */
-const CRC_END = 21;
 const CRC_BYTES = 4;
 /** Of CRC-32C, with the lowest bit first. */
 const POLYNOMIAL = 0x82f63b78;
@@ -35,7 +34,7 @@ export async function isTornBatch(file: ReadableFile & { readonly sizeBytes: num
   if (header === null) return false;
   const lostInHeader = firstLostByte(header, place);
   if (!startsWithOffset(header.subarray(0, lostInHeader), place.offset)) return false;
-  if (lostInHeader < CRC_END) return true;
+  if (lostInHeader < ATTRIBUTES_AT) return true;
   const sizeBytes = sizeBytesOf(header, 0);
   if (magicOf(header, 0) !== MAGIC_V2 || sizeBytes < BATCH_HEADER_BYTES || sizeBytes > BATCH_BYTES_MAX) return false;
   const bytes = await read(Math.max(sizeBytes, SEARCH_BYTES));
@@ -68,7 +67,7 @@ function startsWithOffset(bytes: Uint8Array, baseOffset: Offset): boolean {
 /** Whether the CRC is valid for any length. The damage is then in a field that the CRC does not cover. */
 function hasCompleteBatch(bytes: Uint8Array): boolean {
   const finalRegister = ~crcOf(bytes, 0);
-  for (let at = CRC_END, register = -1; at < bytes.length; at++) {
+  for (let at = ATTRIBUTES_AT, register = -1; at < bytes.length; at++) {
     register ^= bytes[at]!;
     for (let bit = 0; bit < 8; bit++) register = (register >>> 1) ^ (POLYNOMIAL & -(register & 1));
     if (register === finalRegister) return true;
@@ -85,7 +84,7 @@ function mayLackBytes(batch: Uint8Array, lostBytes: number): boolean {
   const isCrcChanged = [0, 8, 16, 24].some((shift) => (difference & ~(0xff << shift)) === 0);
   if (isCrcChanged) return false;
   const mayBeLost = (at: number): boolean => at >= batch.length - lostBytes && batch[at] === 0;
-  for (let bits = 1; bits <= 8 * (batch.length - CRC_END); bits++) {
+  for (let bits = 1; bits <= 8 * (batch.length - ATTRIBUTES_AT); bits++) {
     difference = difference < 0 ? ((difference ^ POLYNOMIAL) << 1) | 1 : difference << 1;
     if (lostBytes < CRC_BYTES && bits === 8 * lostBytes) return difference >>> bits === 0;
     const isOneBitFlipped = difference === 1;

@@ -25,7 +25,8 @@ const LEADER_EPOCH_AT = 12;
 const MAGIC_AT = 16;
 const CRC_AT = 17;
 /** The CRC covers the batch from here to its end. */
-const ATTRIBUTES_AT = 21;
+/** The CRC covers a batch from here to its end. */
+export const ATTRIBUTES_AT = 21;
 const LAST_OFFSET_DELTA_AT = 23;
 const BASE_TIMESTAMP_AT = 27;
 const MAX_TIMESTAMP_AT = 35;
