@@ -3,7 +3,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { below } from "#base/random.ts";
 import { seededRandom } from "../storage/testing/log-fixture.ts";
 import { ClassicMember } from "./testing/classic-member.ts";
-import { ConsumerLife, GROUP, type LifeMember, TOPIC } from "./testing/consumer-life.ts";
+import { ConsumerLife, GROUP, type LifeMember, SESSION_MS, TOPIC } from "./testing/consumer-life.ts";
 
 type Either = ClassicMember | LifeMember;
 
@@ -20,6 +20,22 @@ async function settle(life: ConsumerLife, ...members: readonly Either[]): Promis
   }
   expect(readBy(members).length).toBe(members.length === 0 ? 0 : life.topics.get(TOPIC)!.partitionCount);
 }
+
+test.each([
+  ["classic", (life: ConsumerLife) => new ClassicMember(life)],
+  ["consumer", (life: ConsumerLife) => life.member("one")],
+])("a coordinator removes a silent member of a %s group only after a leader check", async (_, memberOf) => {
+  const life = await ConsumerLife.begin();
+  const stateOfGroup = () => (life.group ?? life.partition.group(GROUP))?.state;
+  await settle(life, memberOf(life));
+  const { logEnd } = life.replica;
+  life.replica.leaderCheck = kafkaErrors.REQUEST_TIMED_OUT;
+  await life.clock.advance(2 * SESSION_MS);
+  expect([stateOfGroup(), life.replica.logEnd]).toEqual(["Stable", logEnd]);
+  life.replica.leaderCheck = 0;
+  await life.clock.advance(1000);
+  expect(stateOfGroup()).toBe("Empty");
+});
 
 describe("a classic group with members", () => {
   test("goes over when the first member of KIP-848 comes, and back when the last one has gone", async () => {

@@ -5,6 +5,7 @@ import {
   type CoordinatorPorts,
   type CoordinatorTerm,
 } from "../coordination/coordinator-partition.ts";
+import { ConfirmedActions } from "../coordination/confirmed-actions.ts";
 import type { HostedReplica } from "../replication/hosted-replica.ts";
 import type { LoadMeter } from "../coordination/loading.ts";
 import type { Deadline } from "../replication/deadlines.ts";
@@ -70,6 +71,7 @@ export class GroupPartition extends CoordinatorPartition<GroupPartitionPorts> {
   protected override readonly stateName = "groups";
   readonly #entries = new Map<string, Entry>();
   readonly #hosts: GroupHosts;
+  readonly #timeouts: ConfirmedActions;
   /** The memory of all groups, excluding their offsets. */
   #entryBytes = 0;
   #store: GroupStore | null = null;
@@ -85,6 +87,11 @@ export class GroupPartition extends CoordinatorPartition<GroupPartitionPorts> {
       admits: (id, bytes) => this.#admits(id, bytes, "temporary"),
       whenNewestFor: (ageMs, done) => this.#whenNewestFor(ageMs, done),
       turnIntoClassic: (id, classic) => this.#turnIntoClassic(id, classic),
+    });
+    this.#timeouts = new ConfirmedActions({
+      deadlines: ports.deadlines,
+      whenNewest: (done) => this.whenNewest(done),
+      hasEnded: () => this.hasEnded,
     });
     this.shares = new ShareGroups({
       inTurn: (act) => this.#inTurn(act),
@@ -527,11 +534,19 @@ export class GroupPartition extends CoordinatorPartition<GroupPartitionPorts> {
     entry.dueMs = dueMs;
     entry.deadline = this.ports.deadlines.after(Math.max(0, dueMs - this.#nowMs()), () => {
       entry.deadline = null;
-      if (entry.host.kind === "classic") return this.#advance(id, entry);
-      // Consumer and share groups change only through the log. Until it accepts appends, no further deadline is set.
+      // No further deadline is set until the group has advanced.
       entry.dueMs = Number.NEGATIVE_INFINITY;
-      this.#inTurn(() => this.#advance(id, entry));
+      // A silent member may be sending its heartbeats to a new coordinator, so its removal needs a leader check.
+      const isEveryMemberWaiting = this.group(id)?.members.every(({ isWaiting }) => isWaiting) ?? false;
+      if (isEveryMemberWaiting || entry.host.nextDeadlineMs > this.#nowMs()) this.#advanceInTurn(id, entry);
+      else this.#timeouts.add(() => this.#advanceInTurn(id, entry));
     });
+  }
+
+  /** Consumer and share groups change only through the log, so they wait until it accepts appends. */
+  #advanceInTurn(id: string, entry: Entry): void {
+    if (entry.host.kind === "classic") this.#advance(id, entry);
+    else this.#inTurn(() => this.#advance(id, entry));
   }
 
   #advance(id: string, entry: Entry): void {
