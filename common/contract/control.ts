@@ -17,7 +17,7 @@ import type { BackupReport, FlushBackup } from "./backup-control.ts";
 import type { ClusterEventMessage } from "./cluster-events.ts";
 import type { DamageReport, SkipDamaged } from "./damage.ts";
 import type { HandOver, HandOverProgress, HandOverReady, HandOverVoid } from "./hand-over.ts";
-import type { CheckConflict, ConflictChecked, ConflictReport, TruncateLog } from "./log-conflict.ts";
+import type { CheckConflict, ConflictChecked, ConflictReport, LossReport, TruncateLog } from "./log-conflict.ts";
 import type { LogTail } from "./log-tail.ts";
 import type { LoadReport, QueryLoad } from "./load.ts";
 import type { WaitingDeadLetters } from "./dead-letters.ts";
@@ -216,6 +216,7 @@ export type ToController =
   | StorageFailed
   | DamageReport
   | ConflictReport
+  | LossReport
   | ConflictChecked
   | TieringReport
   | BackupReport

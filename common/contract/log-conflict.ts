@@ -45,6 +45,13 @@ export interface ConflictReport {
   readonly conflict: LogConflict;
 }
 
+/** From a follower that sets committed records aside without a conflict. It disproves the row's loss check. */
+export interface LossReport {
+  readonly type: "committedRecordsLost";
+  readonly topicId: TopicId;
+  readonly partition: PartitionIndex;
+}
+
 /** To the leader. */
 export interface CheckConflict {
   readonly type: "checkConflict";

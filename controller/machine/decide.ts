@@ -76,6 +76,7 @@ function decideEvent(state: State, event: Event): Decision {
       return decideLogEndsReported(state, event);
     case "lossChecksInherited":
     case "lossChecksAnswered":
+    case "lossChecksDisproved":
     case "lossChecksExpired":
       return decideLossChecks(state, event);
     case "handOverAnswered":

@@ -100,6 +100,8 @@ export type Event =
       readonly brokerEpoch: BrokerEpoch;
       readonly logs: readonly (PartitionName & { readonly returned: LogTail | null })[];
     }
+  /** A follower has committed records that the leader lacks, and may not be elected for them. */
+  | { readonly kind: "lossChecksDisproved"; readonly broker: BrokerId; readonly partition: PartitionName }
   /** The results of these checks have been shown for long enough. */
   | {
       readonly kind: "lossChecksExpired";

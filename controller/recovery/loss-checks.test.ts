@@ -79,6 +79,17 @@ test("nothing was lost once every awaited replica has returned with a prefix of 
   });
 });
 
+test.each([
+  ["pending", awaitingOne],
+  ["none", afterNoLoss],
+])("a follower that sets committed records aside disproves the result %s", async (_, prepare) => {
+  const cluster = await prepare();
+  const { topicId, partition } = cluster.row();
+  cluster.broker(3).say({ type: "committedRecordsLost", topicId, partition });
+  await cluster.pass(100);
+  expect(lossResultOf(cluster.row())).toBe("possible");
+});
+
 test("a broker that was only unreachable can show that nothing was lost", async () => {
   const cluster = await awaitingOne();
   Object.assign(cluster.broker(2), { process: "answers" }).dial(cluster.controller);

@@ -245,6 +245,8 @@ export class BrokerSessions {
         return queue.submit({ kind: "damageReported", broker, brokerEpoch: holder.epoch, report: message });
       case "logConflict":
         return onConflictReported(this.#conflicts, holder, message.conflict);
+      case "committedRecordsLost":
+        return queue.submit({ kind: "lossChecksDisproved", broker, partition: message });
       case "conflictChecked":
         return onConflictChecked(this.#conflicts, broker, message);
       case "storeChecked":

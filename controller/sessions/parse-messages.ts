@@ -355,6 +355,7 @@ const messages: ChecksByTag<ToController, "type"> = {
   storageFailed: object({}),
   replicaDamage: object({ ...partitionName, ...replicaDamage }),
   logConflict: object({ conflict: object(logConflict) }),
+  committedRecordsLost: object(partitionName),
   conflictChecked: object({
     conflict: reportedConflict,
     verdict: oneOf("resigned", "superseded", "neverCommitted"),

@@ -60,6 +60,7 @@ export function commonCause(state: State, event: Event): Cause | null {
     case "logEndsReported":
       return comparisonCause(state, event);
     case "lossChecksAnswered":
+    case "lossChecksDisproved":
       return because("loss-check", event.broker);
     case "conflictChecked":
       return because("log-conflict", event.conflict.follower);

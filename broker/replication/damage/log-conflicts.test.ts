@@ -159,6 +159,24 @@ describe("a leader that has lost committed records", () => {
     expect([verdicts(), cluster.log(2).content]).toEqual([["resigned"], ALL]);
   });
 
+  test.each([
+    ["none", 1],
+    ["possible", 0],
+  ])("and has deleted the rest makes a late follower disprove a loss check of %s %i times", async (result, count) => {
+    await committed();
+    for (const id of [2, 3]) await cluster.kill(id);
+    setCheckpoint(2, 3);
+    await leadsWithShortLog([1]);
+    await cluster.commit({ lossyEpoch: 2, lossCheck: { leaderEpoch: 2, result, controllerEpoch: 1 } });
+    cluster.replica(1).deleteRecords(1 as Offset, { timeoutMs: 1000 }, () => undefined);
+    await cluster.clock.advance(50);
+    cluster.log(1).removeBelow(1);
+    await cluster.startBroker(2);
+    await cluster.clock.advance(3000);
+    const reports = cluster.said.filter(({ message }) => message.type === "committedRecordsLost");
+    expect([verdicts(), cluster.log(2).logEnd, reports.length]).toEqual([[], 1, count]);
+  });
+
   test("names the replicas that have followed it when it resigns", async () => {
     await committed();
     await cluster.kill(2);

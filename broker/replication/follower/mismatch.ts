@@ -1,6 +1,7 @@
 import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
 import { covers, type OffsetRanges } from "#base/offset-ranges.ts";
 import type { LogConflict } from "#contract/log-conflict.ts";
+import { lossResultOf } from "#contract/loss-check.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { EpochEnd } from "../../storage/leader-epoch-cache.ts";
 import { isCompleteIn } from "../completeness.ts";
@@ -80,4 +81,11 @@ export function conflictOf(
   const epochs = { leaderEpoch, epochBefore: epochBefore(log, from), firstEpoch, lastEpoch, completeFromEpoch };
   const logStart = higherOffset(log.logStart, deletedEnd);
   return { conflict: { topicId, partition, from, logStart, isCommitted, ...epochs }, deletedEnd };
+}
+
+/** Whether a truncation that needs no conflict shows a loss that the row's loss check does not report. */
+export function disprovesLossCheck(follower: MismatchedFollower, mismatch: Mismatch): boolean {
+  if ((lossResultOf(follower.row) ?? "possible") === "possible") return false;
+  const { isLoss, keepFrom } = truncationOf(follower, mismatch);
+  return isLoss && keepFrom !== null;
 }

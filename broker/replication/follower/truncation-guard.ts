@@ -5,7 +5,7 @@ import type { LogConflict } from "#contract/log-conflict.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import type { ControllerLink } from "../cluster-view.ts";
 import type { ReplicaStart } from "../replica-start.ts";
-import { conflictOf, type Mismatch, type MismatchedFollower } from "./mismatch.ts";
+import { conflictOf, disprovesLossCheck, type Mismatch, type MismatchedFollower } from "./mismatch.ts";
 
 /** A report or its response may be lost. */
 const REPORT_AGAIN_MS = 1000;
@@ -45,6 +45,10 @@ export class TruncationGuard {
   /** Whether the follower may remove the records that differ from the leader's. If not, the conflict is reported. */
   mayTruncate(mismatch: Mismatch): boolean {
     const found = conflictOf(this.#partition, mismatch);
+    if (found === null && disprovesLossCheck(this.#partition, mismatch)) {
+      const { topicId, partition } = this.#partition.row;
+      this.#ports.controller.send({ type: "committedRecordsLost", topicId, partition });
+    }
     if (found === null || found.conflict.from === this.#allowedFrom) return true;
     const { log, start } = this.#partition;
     // The report may get this replica elected, and a restart must then find the records.

@@ -1,4 +1,4 @@
-import { type LossCheck, lossResultOf } from "#contract/loss-check.ts";
+import { type LossCheck, lossResultOf, possibleLoss } from "#contract/loss-check.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
@@ -34,6 +34,12 @@ function* checksAfter(state: State, event: LossCheckEvent): Generator<[Partition
         if (row === null || !hasLeader(row)) continue;
         yield [row, checkAfterReport(state, row, { broker, brokerEpoch, returned })];
       }
+      return;
+    }
+    case "lossChecksDisproved": {
+      const row = partitionOf(state, event.partition);
+      if (row?.lossCheck === undefined || !row.replicas.includes(event.broker)) return;
+      if (lossResultOf(row) !== "possible") yield [row, possibleLoss(row.lossCheck.leaderEpoch)];
       return;
     }
     case "lossChecksExpired":

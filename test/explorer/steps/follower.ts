@@ -1,7 +1,12 @@
 import { FIRST_OFFSET, higherOffset, lowerOffset, NO_EPOCH } from "#base/ids.ts";
 import type { LogConflict } from "#contract/log-conflict.ts";
 import { conflictVerdict } from "../../../broker/replication/damage/conflict-verdict.ts";
-import { conflictOf, type Mismatch, truncationOf } from "../../../broker/replication/follower/mismatch.ts";
+import {
+  conflictOf,
+  disprovesLossCheck,
+  type Mismatch,
+  truncationOf,
+} from "../../../broker/replication/follower/mismatch.ts";
 import { deletedEpochBelow } from "../../../broker/replication/last-deleted.ts";
 import { alignmentOf, emptyEndMaxOf, logViewOf } from "../../../broker/replication/leader/alignment.ts";
 import { countsLogEnd, hasFollowed, newProgress, noteOpen } from "../../../broker/replication/leader/progress.ts";
@@ -118,6 +123,8 @@ function truncate(world: World, channel: Channel, mismatch: Mismatch): void {
   if (found !== null) {
     follower.log = deletedBelow(follower.log, found.deletedEnd);
     if (!isResolvedForLeader(world, channel, found.conflict)) return;
+  } else if (isConnected(follower) && disprovesLossCheck(replica(), mismatch)) {
+    submit(world, { kind: "lossChecksDisproved", broker: follower.id, partition: world.row });
   }
   const { offset, keepFrom } = truncationOf(replica(), mismatch);
   if (keepFrom !== null) world.setAside = intactRecordsOf(follower.log, keepFrom);

@@ -162,6 +162,7 @@ const TO_CONTROLLER: Readonly<Record<ToController["type"], readonly object[]>> =
   storageFailed: [{}],
   replicaDamage: [{ ...partition, ranges: RANGES, unavailable: RANGES, failure: "id" }],
   logConflict: [{ conflict }],
+  committedRecordsLost: [{ topicId: conflict.topicId, partition: conflict.partition }],
   conflictChecked: [{ conflict, verdict: "resigned", followers: [1] }],
   storeChecked: [{ ...partition, leaderEpoch: 2 }],
   storeConflict: [{ ...partition, generation: "a1", leaderEpoch: 2, claimedEpoch: 3 }],
