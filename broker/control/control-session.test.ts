@@ -1,5 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
-import { controllerEpoch } from "#base/ids.ts";
+import { controllerEpoch, type PartitionIndex, type TopicId } from "#base/ids.ts";
 import { LineDecoder, encodeLine } from "#base/json-lines.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock, settle } from "#base/testing/fake-clock.ts";
@@ -19,6 +19,7 @@ class FakeController implements Network {
   readonly dialled: string[] = [];
   readonly received: ToController[] = [];
   isReachable = true;
+  features = new Set<string>();
   stream: ByteStream | null = null;
 
   async exchange(address: Address): Promise<ExchangeResult> {
@@ -28,7 +29,7 @@ class FakeController implements Network {
     const decoder = new LineDecoder(1e6);
     far.onData = (chunk) => this.received.push(...(decoder.push(chunk) as ToController[]));
     this.stream = far;
-    return { kind: "accepted", stream: near };
+    return { kind: "accepted", stream: Object.assign(near, { features: this.features }) };
   }
 
   async probe(): Promise<never> {
@@ -81,6 +82,21 @@ function open(options: { isStarted: boolean; controller?: Address } = { isStarte
 }
 
 describe("control session", () => {
+  test.each([
+    [[], []],
+    [["loss-report"], ["committedRecordsLost"]],
+  ])("sends a controller with the features %j the loss reports %j", async (features, types) => {
+    const { network, session } = open({ isStarted: false });
+    network.features = new Set(features);
+    session.start();
+    await settle();
+    network.register(1, 5);
+    await settle();
+    session.send({ type: "committedRecordsLost", topicId: "t" as TopicId, partition: 0 as PartitionIndex });
+    await settle();
+    expect(network.received.map(({ type }) => type).filter((type) => type === "committedRecordsLost")).toEqual(types);
+  });
+
   test("registers, then sends heartbeats with the version it has applied", async () => {
     const { clock, network, session } = open();
     await settle();

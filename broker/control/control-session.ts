@@ -28,7 +28,7 @@ import {
   type ToBroker,
   type ToController,
 } from "#contract/control.ts";
-import { NO_FEATURES } from "#contract/features.ts";
+import { LOSS_REPORT_FEATURE, NO_FEATURES } from "#contract/features.ts";
 import { CONTROL_PATH } from "#contract/internal-routes.ts";
 import type { HandOver, HandOverVoid } from "#contract/hand-over.ts";
 import type { SkipDamaged } from "#contract/damage.ts";
@@ -223,6 +223,7 @@ export class ControlSession {
 
   /** Sends to the controller. Without a session the message is dropped; callers send it again from `onRegistered`. */
   send(message: ToController): void {
+    if (message.type === "committedRecordsLost" && !this.controllerHas(LOSS_REPORT_FEATURE)) return;
     if (this.#state.kind === "registered") this.#state.stream.write(encodeLine(message));
   }
 

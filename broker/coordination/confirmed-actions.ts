@@ -1,6 +1,6 @@
 import type { Deadlines } from "../replication/deadlines.ts";
 
-/** A leader check can fail at once, for example while the broker suspends the partition. */
+/** A leader check fails at once if the replica has stopped leading, and the coordinator ends only later. */
 const RETRY_MS = 250;
 
 export interface ConfirmationPorts {

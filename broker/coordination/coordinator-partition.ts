@@ -78,8 +78,8 @@ export abstract class CoordinatorPartition<Ports extends CoordinatorPorts = Coor
    * Fences a coordinator that was replaced and does not know it yet. Calls `done` with 0 if this coordinator's state
    * was current at the time of the call, otherwise with NOT_COORDINATOR.
    */
-  whenNewest(done: (errorCode: number) => void): void {
-    whenNotReplaced(this.#replica(), this.epoch, done);
+  whenNewest(done: (errorCode: number) => void, timeoutMs?: number): void {
+    whenNotReplaced(this.#replica(), { epoch: this.epoch, timeoutMs }, done);
   }
 
   /** This coordinator has restarted, and an absent replica may have committed records that its log has lost. */

@@ -30,13 +30,11 @@ export const whenCommitted = (replica: HostedReplica, lastOffset: Offset, done: 
  */
 export function whenNotReplaced(
   replica: HostedReplica | undefined,
-  epoch: LeaderEpoch,
+  { epoch, timeoutMs = CHECK_MS_MAX }: { epoch: LeaderEpoch; timeoutMs: number | undefined },
   done: (errorCode: number) => void,
 ): void {
   if (replica === undefined || termIn(replica, epoch) === null) return done(kafkaErrors.NOT_COORDINATOR);
-  replica.checkLeader({ timeoutMs: CHECK_MS_MAX }, (errorCode) =>
-    done(errorCode === 0 ? 0 : kafkaErrors.NOT_COORDINATOR),
-  );
+  replica.checkLeader({ timeoutMs }, (errorCode) => done(errorCode === 0 ? 0 : kafkaErrors.NOT_COORDINATOR));
 }
 
 /**

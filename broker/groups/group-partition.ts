@@ -6,6 +6,7 @@ import {
   type CoordinatorTerm,
 } from "../coordination/coordinator-partition.ts";
 import { ConfirmedActions } from "../coordination/confirmed-actions.ts";
+import { COMMIT_MS_MAX } from "../coordination/coordinator-replica.ts";
 import type { HostedReplica } from "../replication/hosted-replica.ts";
 import type { LoadMeter } from "../coordination/loading.ts";
 import type { Deadline } from "../replication/deadlines.ts";
@@ -90,7 +91,8 @@ export class GroupPartition extends CoordinatorPartition<GroupPartitionPorts> {
     });
     this.#timeouts = new ConfirmedActions({
       deadlines: ports.deadlines,
-      whenNewest: (done) => this.whenNewest(done),
+      // On a slow link, the check must succeed wherever a commit would.
+      whenNewest: (done) => this.whenNewest(done, COMMIT_MS_MAX),
       hasEnded: () => this.hasEnded,
     });
     this.shares = new ShareGroups({

@@ -1,6 +1,9 @@
 /** A controller obeys `SourceTopic.isSynced`. Release 0.7.0 lacks this feature. */
 export const MIRRORED_SYNC_FEATURE = "mirrored-sync";
 
+/** A controller accepts a `LossReport`. Release 0.7.0 lacks this feature. */
+export const LOSS_REPORT_FEATURE = "loss-report";
+
 /**
  * The optional kinds of messages and frames that this process understands. Both sides state their features in a header
  * when a stream is opened (`ByteStream.features`, docs/adr/0021). Every supported release has those up to `demotion`,
@@ -24,6 +27,7 @@ export const FEATURES: readonly string[] = [
   "declared-lost",
   "demotion",
   MIRRORED_SYNC_FEATURE,
+  LOSS_REPORT_FEATURE,
 ];
 
 /** Its value has the names, with spaces between them. Processes without features leave it out. */

@@ -6,6 +6,7 @@ import {
   keptVersionOf,
   type Delta,
   type Refused,
+  type Heartbeat,
   type Registration,
   type ToBroker,
   type ToController,
@@ -203,15 +204,7 @@ export class BrokerSessions {
     const { broker } = holder;
     switch (message.type) {
       case "heartbeat":
-        if (message.brokerEpoch !== holder.epoch)
-          return session.break("the broker sent a message with another broker epoch");
-        session.lacksOauthKeys = message.lacksOauthKeys === true;
-        session.mirrorLag = message.mirrorLag;
-        session.waitingDeadLetters = message.waitingDeadLetters;
-        if (message.waits !== undefined) this.#options.degradation.onReport(broker, message.waits);
-        if (message.objectStore !== undefined) this.#onStore(holder, message.objectStore);
-        this.#onSetAside(holder, message.setAside);
-        return this.#onSpace(holder, message.diskShortage ?? null, message.lacksInodes === true);
+        return this.#onHeartbeat(session, holder, message);
       case "isrProposal":
         return this.#proposals.add({ session, broker: holder.broker, proposal: message });
       case "logEnds":
@@ -269,6 +262,18 @@ export class BrokerSessions {
           session.send({ type: "adminAnswer", call: message.call, response });
         });
     }
+  }
+
+  #onHeartbeat(session: Session, holder: SessionHolder, message: Heartbeat): void {
+    if (message.brokerEpoch !== holder.epoch)
+      return session.break("the broker sent a message with another broker epoch");
+    session.lacksOauthKeys = message.lacksOauthKeys === true;
+    session.mirrorLag = message.mirrorLag;
+    session.waitingDeadLetters = message.waitingDeadLetters;
+    if (message.waits !== undefined) this.#options.degradation.onReport(holder.broker, message.waits);
+    if (message.objectStore !== undefined) this.#onStore(holder, message.objectStore);
+    this.#onSetAside(holder, message.setAside);
+    this.#onSpace(holder, message.diskShortage ?? null, message.lacksInodes === true);
   }
 
   /** Heartbeats say it again and again; only news is decided on. */

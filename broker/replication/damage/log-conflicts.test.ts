@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { BrokerId, LeaderEpoch, Offset } from "#base/ids.ts";
+import { type BrokerId, controllerEpoch, type LeaderEpoch, type Offset } from "#base/ids.ts";
 import { buildBatch } from "#protocol/records/record-batch-builder.ts";
 import type { MemoryStore } from "../testing/memory-store.ts";
 import { TestCluster } from "../testing/test-cluster.ts";
@@ -162,20 +162,27 @@ describe("a leader that has lost committed records", () => {
   test.each([
     ["none", 1],
     ["possible", 0],
-  ])("and has deleted the rest makes a late follower disprove a loss check of %s %i times", async (result, count) => {
-    await committed();
-    for (const id of [2, 3]) await cluster.kill(id);
-    setCheckpoint(2, 3);
-    await leadsWithShortLog([1]);
-    await cluster.commit({ lossyEpoch: 2, lossCheck: { leaderEpoch: 2, result, controllerEpoch: 1 } });
-    cluster.replica(1).deleteRecords(1 as Offset, { timeoutMs: 1000 }, () => undefined);
-    await cluster.clock.advance(50);
-    cluster.log(1).removeBelow(1);
-    await cluster.startBroker(2);
-    await cluster.clock.advance(3000);
-    const reports = cluster.said.filter(({ message }) => message.type === "committedRecordsLost");
-    expect([verdicts(), cluster.log(2).logEnd, reports.length]).toEqual([[], 1, count]);
-  });
+  ] as const)(
+    "and has deleted the rest makes a late follower disprove a loss check of %s %i times",
+    async (result, count) => {
+      await committed();
+      for (const id of [2, 3]) await cluster.kill(id);
+      setCheckpoint(2, 3);
+      await leadsWithShortLog([1]);
+      const lossyEpoch = 2 as LeaderEpoch;
+      await cluster.commit({
+        lossyEpoch,
+        lossCheck: { leaderEpoch: lossyEpoch, result, controllerEpoch: controllerEpoch(1) },
+      });
+      cluster.replica(1).deleteRecords(1 as Offset, { timeoutMs: 1000 }, () => undefined);
+      await cluster.clock.advance(50);
+      cluster.log(1).removeBelow(1);
+      await cluster.startBroker(2);
+      await cluster.clock.advance(3000);
+      const reports = cluster.said.filter(({ message }) => message.type === "committedRecordsLost");
+      expect([verdicts(), cluster.log(2).logEnd, reports.length]).toEqual([[], 1, count]);
+    },
+  );
 
   test("names the replicas that have followed it when it resigns", async () => {
     await committed();

@@ -86,6 +86,8 @@ export function conflictOf(
 /** Whether a truncation that needs no conflict shows a loss that the row's loss check does not report. */
 export function disprovesLossCheck(follower: MismatchedFollower, mismatch: Mismatch): boolean {
   if ((lossResultOf(follower.row) ?? "possible") === "possible") return false;
+  // The leader epochs of damaged records may be wrong.
+  if (follower.log.damage.ranges.length > 0) return false;
   const { isLoss, keepFrom } = truncationOf(follower, mismatch);
   return isLoss && keepFrom !== null;
 }
