@@ -3,7 +3,15 @@ import { randomUUID } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import type { Worker } from "../../harness/histories/worker.ts";
-import { judge, PARTITIONS, print, record, TOPIC, untilEachCommits } from "../../harness/histories/workload.ts";
+import {
+  judge,
+  PARTITIONS,
+  print,
+  record,
+  TOPIC,
+  untilEachCommits,
+  untilEachGroupConsumes,
+} from "../../harness/histories/workload.ts";
 import type { Command } from "../../harness/program.ts";
 import type { SeededRandom } from "../../harness/random.ts";
 import { makeTopic } from "../../harness/systems/system.ts";
@@ -60,7 +68,7 @@ export class PowerCuts {
   async #cut(workers: readonly Worker[]): Promise<string> {
     const { brokers, members } = this.#cluster;
     const struck = this.#random.chance(0.5) ? members : brokers;
-    await untilEachCommits(workers);
+    await Promise.all([untilEachCommits(workers), untilEachGroupConsumes(workers)]);
     await this.#load.during(async () => {
       await this.#load.untilAcknowledged(1 + this.#random.below(RECORDS_MAX));
       // A process that still ran after the shutdown would report an I/O error, which a real power cut prevents.

@@ -20,6 +20,7 @@ const WORKERS = [
   { protocol: "consumer", transactionVersion: 2 },
   { protocol: "consumer", transactionVersion: 2 },
 ] as const;
+const GROUPS = [...new Set(WORKERS.map(({ protocol }) => protocol))];
 /** Time-outs come within seconds, and the coordinators' logs are rewritten during the run. */
 export const CONFIG = {
   // A long pause demotes a broker, and the next fault waits until all replicas are in sync.
@@ -51,6 +52,16 @@ export const tally = (names: readonly string[]): string[] =>
 export async function untilEachCommits(workers: readonly Worker[]): Promise<void> {
   const before = workers.map(({ commits }) => commits);
   await until("every client commits", () => workers.every(({ commits }, at) => commits > before[at]!), LIVENESS);
+}
+
+/** A client also commits while its group rebalances, so `untilEachCommits` shows nothing about the groups. */
+export async function untilEachGroupConsumes(workers: readonly Worker[]): Promise<void> {
+  const countsOfGroups = (): number[] => {
+    const committed = workers.flatMap((one) => one.transactions()).filter(({ outcome }) => outcome === "committed");
+    return GROUPS.map((name) => committed.filter(({ group }) => group === name).flatMap(polledBy).length);
+  };
+  const before = countsOfGroups();
+  await until("every group consumes", () => countsOfGroups().every((count, at) => count > before[at]!), LIVENESS);
 }
 
 /** Writes a last record to each partition, and reads up to there: then every transaction before it has ended. */
