@@ -118,18 +118,34 @@ async function nextIntact(
   search: { bad: Place; expected: Expected },
   hooks: SurveyHooks,
 ): Promise<Place | null> {
-  const { bad, expected } = search;
-  // A record may contain a valid batch as its value, so the length field has priority over a search.
-  const header = await readAt(file, bad.position, BATCH_HEADER_BYTES);
-  const declaredBytes = header.length === BATCH_HEADER_BYTES ? sizeBytesOf(header, 0) : 0;
-  const declared =
-    declaredBytes >= BATCH_HEADER_BYTES ? await resumesAt(file, bad.position + declaredBytes, search) : null;
-  // A damaged length can point at a later batch by chance.
-  const following = bad.offset + (declaredBytes > 0 ? lastOffsetDeltaOf(header, 0) + 1 : 0);
-  if (declared?.offset === following) return declared;
+  // A record may contain a valid batch as its value, so the length fields have priority over a search.
+  const declared = await declaredResumption(file, search);
+  if (declared !== null) return declared;
   for await (const position of plausiblePositions(file, search, hooks)) {
     const found = await resumesAt(file, position, search);
-    if (found !== null && (await leavesPage(file, found, expected))) return found;
+    if (found !== null && (await leavesPage(file, found, search.expected))) return found;
+  }
+  return null;
+}
+
+/** The intact batch to which the headers of consecutive damaged batches lead; null if they lead to none. */
+async function declaredResumption(
+  file: ReadableFile,
+  search: { bad: Place; expected: Expected },
+): Promise<Place | null> {
+  let place = search.bad;
+  let header = await readAt(file, place.position, BATCH_HEADER_BYTES);
+  while (header.length === BATCH_HEADER_BYTES && sizeBytesOf(header, 0) >= BATCH_HEADER_BYTES) {
+    const offset = (place.offset + lastOffsetDeltaOf(header, 0) + 1) as Offset;
+    place = { position: place.position + sizeBytesOf(header, 0), offset };
+    if (place.position >= search.expected.sizeBytes) break;
+    header = await readAt(file, place.position, BATCH_HEADER_BYTES);
+    // A damaged length can point at a later batch by chance.
+    if (!isPlausible(header, 0, search) || baseOffsetOf(header, 0) !== offset) break;
+    if ((await resumesAt(file, place.position, search)) !== null) return place;
+    // A valid batch that its successor does not confirm may belong to another partition.
+    const batch = await readAt(file, place.position, sizeBytesOf(header, 0));
+    if (batch.length < sizeBytesOf(header, 0) || hasValidCrc(batch, 0)) break;
   }
   return null;
 }

@@ -136,6 +136,13 @@ describe("damage in the unflushed tail", () => {
     expect(stateOf(fixture)).toEqual({ end: 5, damaged: [[1, 3]], isIncomplete: false });
   });
 
+  test("adjacent damaged batches cost no later batch of their page, although the last batch is torn", async () => {
+    const fixture = await logOf(10);
+    for (const batch of [0, 1, 9]) flip(fixture, batch, RECORD_BYTE);
+    await afterKill(fixture);
+    expect(stateOf(fixture)).toMatchObject({ end: 9, damaged: [[0, 2]] });
+  });
+
   test("a last batch is kept if the header of its damaged predecessor confirms it", async () => {
     const fixture = await logOf(5);
     flip(fixture, 3, RECORD_BYTE);
