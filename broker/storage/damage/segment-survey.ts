@@ -119,7 +119,7 @@ async function nextIntact(
   hooks: SurveyHooks,
 ): Promise<Place | null> {
   // A record may contain a valid batch as its value, so the length fields have priority over a search.
-  const declared = await declaredResumption(file, search);
+  const declared = await declaredResumption(file, search, hooks);
   if (declared !== null) return declared;
   for await (const position of plausiblePositions(file, search, hooks)) {
     const found = await resumesAt(file, position, search);
@@ -132,20 +132,25 @@ async function nextIntact(
 async function declaredResumption(
   file: ReadableFile,
   search: { bad: Place; expected: Expected },
+  hooks: SurveyHooks,
 ): Promise<Place | null> {
+  const fileBytes = search.expected.sizeBytes;
   let place = search.bad;
   let header = await readAt(file, place.position, BATCH_HEADER_BYTES);
   while (header.length === BATCH_HEADER_BYTES && sizeBytesOf(header, 0) >= BATCH_HEADER_BYTES) {
     const offset = (place.offset + lastOffsetDeltaOf(header, 0) + 1) as Offset;
     place = { position: place.position + sizeBytesOf(header, 0), offset };
-    if (place.position >= search.expected.sizeBytes) break;
+    if (place.position >= fileBytes) break;
     header = await readAt(file, place.position, BATCH_HEADER_BYTES);
     // A damaged length can point at a later batch by chance.
     if (!isPlausible(header, 0, search) || baseOffsetOf(header, 0) !== offset) break;
     if ((await resumesAt(file, place.position, search)) !== null) return place;
+    const batchBytes = sizeBytesOf(header, 0);
+    if (place.position + batchBytes > fileBytes) break;
+    const batch = await readAt(file, place.position, batchBytes);
     // A valid batch that its successor does not confirm may belong to another partition.
-    const batch = await readAt(file, place.position, sizeBytesOf(header, 0));
-    if (batch.length < sizeBytesOf(header, 0) || hasValidCrc(batch, 0)) break;
+    if (batch.length < batchBytes || hasValidCrc(batch, 0)) break;
+    await hooks.onBlock?.(batchBytes);
   }
   return null;
 }
