@@ -46,7 +46,7 @@ describe("a classic group with members", () => {
     const one = life.member("one");
     expect(await one.beat()).toBe(0);
     expect([life.partition.kindOf(GROUP), one.epoch, one.partitions]).toEqual(["consumer", generation + 1, []]);
-    // Nobody has lost anything yet.
+    // The classic members still own all partitions.
     expect(readBy(old).length).toBe(6);
     await settle(life, ...old, one);
     expect([...old, one].map(({ partitions }) => partitions.length)).toEqual([2, 2, 2]);

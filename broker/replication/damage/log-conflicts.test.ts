@@ -163,7 +163,7 @@ describe("a leader that has lost committed records", () => {
     ["none", 1],
     ["possible", 0],
   ] as const)(
-    "and has deleted the rest makes a late follower disprove a loss check of %s %i times",
+    "and has deleted its log: while the loss check is %s, a late follower sends %i loss reports",
     async (result, count) => {
       await committed();
       for (const id of [2, 3]) await cluster.kill(id);

@@ -136,7 +136,7 @@ describe("damage in the unflushed tail", () => {
     expect(stateOf(fixture)).toEqual({ end: 5, damaged: [[1, 3]], isIncomplete: false });
   });
 
-  test("adjacent damaged batches cost no later batch of their page, although the last batch is torn", async () => {
+  test("adjacent damaged batches cost no later batch of their page, even if the last batch is damaged", async () => {
     const fixture = await logOf(10);
     for (const batch of [0, 1, 9]) flip(fixture, batch, RECORD_BYTE);
     await afterKill(fixture);
